@@ -91,6 +91,12 @@ void throw_no_failure() {
     throw std::logic_error("weft: error() of a result that holds a value; ask has_value() first");
 }
 
+void throw_invalid_argument(const char* why) { throw std::invalid_argument(why); }
+
+#ifdef _GLIBCXX_DEBUG
+bool program_has_glibcxx_debug_but_weft_was_built_without_it() { return true; }
+#endif
+
 tl::unexpected<error> fail(errc code, std::string detail) {
     return tl::unexpected<error>(error{code, std::move(detail)});
 }

@@ -90,6 +90,16 @@ using result = tl::expected<T, error>;
 // Throw for a result: its error, or that it holds none.
 [[noreturn]] void throw_failure(const error& why);
 [[noreturn]] void throw_no_failure(); // error() was called on a result that has a value
+// Throws std::invalid_argument. Headers call it, because Clang refuses `throw` under -fno-exceptions.
+[[noreturn]] void throw_invalid_argument(const char* why);
+
+#ifdef _GLIBCXX_DEBUG
+// That macro changes the layout of the standard containers. Only a weft that was built with it defines this
+// function, so the linker refuses a mixture, and names the cause.
+bool program_has_glibcxx_debug_but_weft_was_built_without_it();
+inline const bool debug_containers_match =
+    program_has_glibcxx_debug_but_weft_was_built_without_it();
+#endif
 
 // Whether T is a tl::expected, with any type of error.
 template <class T>

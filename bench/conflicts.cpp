@@ -27,13 +27,14 @@ class member {
 public:
     member(const bench::scratch& place, const std::string& name, std::uint64_t id, const rules& all)
         : files_(*open_posix_disk((place.path / name).string(), run_)),
-          trail_(*audit_log::open(environment_, {})), decisions_({.name = name,
-                                                                  .sync = sync_policy::interval,
-                                                                  .packed = codec::none,
-                                                                  .snapshot_log_bytes = 0,
-                                                                  .snapshot_interval_ms = 0,
-                                                                  .conflict_rules = all},
-                                                                 id) {
+          trail_(*audit_log::open(environment_, {})),
+          decisions_(engine_options({.name = name,
+                                     .sync = sync_policy::interval,
+                                     .packed = codec::none,
+                                     .snapshot_log_bytes = 0,
+                                     .snapshot_interval_ms = 0,
+                                     .conflict_rules = all}),
+                     id) {
         decisions_.start({replica_id{id}, {}, {}}, {}, now_);
     }
 

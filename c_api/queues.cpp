@@ -27,6 +27,8 @@ std::size_t bytes_of(const queued_event& one) {
            (line != nullptr ? line->size() : std::get<change_event>(one).objects.memory_bytes());
 }
 
+} // namespace
+
 // Its pipe holds a byte while there is an event or the end. From any thread.
 class event_queue {
 public:
@@ -105,6 +107,24 @@ private:
     bool is_ready_ = false;
 };
 
+void failure_notice::add(const std::shared_ptr<event_queue>& queue) {
+    const std::lock_guard hold(mutex_);
+    if (cause_) return queue->end(*cause_);
+    if (queues_.size() == queues_.capacity())
+        std::erase_if(queues_, [](const auto& one) { return one.expired(); });
+    queues_.push_back(queue);
+}
+
+void failure_notice::announce(const error& cause) {
+    const std::lock_guard hold(mutex_);
+    cause_ = cause;
+    for (const auto& one : std::exchange(queues_, {})) {
+        if (const auto queue = one.lock()) queue->end(cause);
+    }
+}
+
+namespace {
+
 struct queue_handle final : owned {
     static constexpr const char* noun = "queue";
 
@@ -181,6 +201,7 @@ weft_queue* queue_on_touch(replica_call& call, const std::string& prefix,
     queue->of = call.handle->of;
     queue->make = std::move(make);
     queue->events->wake();
+    call.open->failure->add(queue->events);
     auto end = [to = queue->events](error why) { to->end(std::move(why)); };
     auto touches = std::make_shared<std::optional<scoped_subscription>>(
         must(call.area().on_touch(prefix, [to = queue->events] { to->wake(); })));
@@ -219,6 +240,7 @@ extern "C" weft_code weft_watch(weft_replica* replica, weft_names parameters, we
         api::watching begun = must(call.open->routes.watch(request, put, put, end));
         queue->of = call.handle->of;
         queue->feed = begun.feed;
+        call.open->failure->add(queue->events);
         call.open->watches[queue->events.get()] = [begun, end] {
             begun.end();
             end({errc::closed, "the replica is closed"});
@@ -238,6 +260,21 @@ extern "C" weft_code weft_when(weft_change* change, const char* ack, int64_t tim
                 if (done) to->put(R"({"acknowledged":true})");
                 to->end(done ? error{errc::closed, "this queue has only one event"} : done.error());
             });
+        *out = static_cast<weft_queue*>(hand_out(queue));
+    });
+}
+
+extern "C" weft_code weft_when_failed(weft_replica* replica, weft_queue** out) {
+    return guarded([&] {
+        const replica_call call(replica);
+        given(out, "out");
+        auto queue = std::make_shared<queue_handle>();
+        queue->of = call.handle->of;
+        call.open->failure->add(queue->events);
+        const std::lock_guard hold(call.open->mutex);
+        call.open->watches[queue->events.get()] = [to = queue->events] {
+            to->end({errc::closed, "the replica is closed"});
+        };
         *out = static_cast<weft_queue*>(hand_out(queue));
     });
 }

@@ -12,7 +12,6 @@
 
 #include <array>
 #include <cstring>
-#include <openssl/crypto.h>
 #include <set>
 
 namespace weft::c {
@@ -83,8 +82,6 @@ void open_member(const char* directory, const char* options, const encryption_ke
     check_outside();
     given(out, "out");
     if (*given(directory, "the directory") == 0) misuse("the directory's name is empty");
-    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT,
-                              nullptr); // a program may exit with open replicas
     configuration how = read_options(options, false, std::move(resolvers));
     encryption_key& key = how.options.dir_key;
     if (own_key.given() && key.given())
@@ -99,8 +96,10 @@ void open_member(const char* directory, const char* options, const encryption_ke
                 queue = how.log.json ? nullptr : queue_of_log(directory)](const log_event& event) {
         if (event.level >= least && !(queue && queue(event))) (*to)(event);
     };
-    auto opened =
-        std::make_unique<running>(must(open_replica(directory, how.options, log)), streams);
+    auto failure = std::make_shared<failure_notice>();
+    how.options.on_failure = [failure](const error& cause) { failure->announce(cause); };
+    auto opened = std::make_unique<running>(must(open_replica(directory, how.options, log)),
+                                            streams, failure);
     *out = hand_out_replica(std::make_shared<member>(std::move(opened)), "");
 }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <vector>
 
 namespace weft::c {
 
@@ -17,15 +18,31 @@ struct offered_streams {
     std::map<std::string, std::optional<own_stream>> by_name;
 };
 
+class event_queue;
+
+// Ends the queues of a replica that has failed. From any thread.
+class failure_notice {
+public:
+    void add(const std::shared_ptr<event_queue>& queue);
+    void announce(const error& cause);
+
+private:
+    std::mutex mutex_;
+    std::optional<error> cause_;
+    std::vector<std::weak_ptr<event_queue>> queues_;
+};
+
 // An open replica, with all that borrows it.
 struct running {
-    running(durable_replica of, std::shared_ptr<offered_streams> own)
-        : opened(std::move(of)), streams(std::move(own)) {
+    running(durable_replica of, std::shared_ptr<offered_streams> own,
+            std::shared_ptr<failure_notice> notice)
+        : opened(std::move(of)), streams(std::move(own)), failure(std::move(notice)) {
         routes.set_health(checks);
     }
 
     durable_replica opened;
     std::shared_ptr<offered_streams> streams;
+    std::shared_ptr<failure_notice> failure;
     health checks{*opened};
     std::stop_source queries;
     std::mutex mutex; // for the rest

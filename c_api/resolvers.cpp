@@ -1,6 +1,7 @@
 // Resolvers whose functions are in C, or behind it.
 #include "c_api/resolvers.hpp"
 
+#include "base/system/threads.hpp"
 #include "c_api/calls.hpp"
 #include "c_api/records.hpp"
 #include "c_api/transactions.hpp"
@@ -90,7 +91,7 @@ result<std::optional<member_tree>> ask_function(const weft_resolver& who, open_d
     entered.reset();
     // This thread may hold the replica's lock, or be one that a close waits for.
     if (!frees.kept.empty()) {
-        std::thread([kept = std::exchange(frees.kept, {})] {
+        start_thread([kept = std::exchange(frees.kept, {})] {
             for (const auto& one : kept) one->on_free();
         }).detach();
     }

@@ -24,7 +24,7 @@ void stability::has_at_most(const std::string& name, const version_vector& appli
 }
 
 const version_vector& stability::seen_by(const std::string& name) const {
-    static const version_vector nothing;
+    static const auto& nothing = *new version_vector();
     auto member = seen_.find(name);
     return member == seen_.end() ? nothing : member->second;
 }

@@ -45,7 +45,8 @@ foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', 
   'attachments': ['first', '../docs/attachments.md'], 'tutorial': ['all', '../docs/tutorial.md'],
   'pending': ['all', '../docs/pending.md'], 'finding': ['first', '../docs/finding.md'],
   'simulator': ['first', '../docs/simulator.md'], 'history': ['all', '../docs/history.md'],
-  'trees': ['first', '../docs/trees.md'], 'service_page': ['first', '../docs/service.md']}
+  'trees': ['first', '../docs/trees.md'], 'service_page': ['first', '../docs/service.md'],
+  'event_loop': ['<weft/asio.hpp>', '../docs/embedding.md']}
   page_programs += {name: executable('example_' + name,
     custom_target(name + '_cpp',
       command: [import('python').find_installation('python3'), files('page_program.py'), from[0],
@@ -56,7 +57,7 @@ foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', 
 endforeach
 example_programs += [page_programs['readme'], page_programs['devices'], page_programs['attachments'],
   page_programs['pending'], page_programs['finding'], page_programs['simulator'], page_programs['history'],
-  page_programs['trees']]
+  page_programs['trees'], page_programs['event_loop']]
 
 if get_option('tests')
   test('examples', import('python').find_installation('python3'),

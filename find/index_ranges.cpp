@@ -17,7 +17,7 @@ struct rank_class {
 
 const std::array<rank_class, 3>& rank_classes() {
     using end = rank_range::end;
-    static const std::array<rank_class, 3> all{
+    static const auto& all = *new std::array<rank_class, 3>{
         {{{{-HUGE_VAL}, end{"", false}},
           bit_of(value_kind::boolean) | bit_of(value_kind::integer) | bit_of(value_kind::real) |
               bit_of(value_kind::timestamp) | bit_of(value_kind::uinteger)},

@@ -105,7 +105,7 @@ private:
     }
 
     [[nodiscard]] object_test comparison_of(const boost::json::array& parts) const {
-        static const std::map<std::string_view, relation> relations{
+        static const auto& relations = *new std::map<std::string_view, relation>{
             {"=", relation::equal},    {"!=", relation::unequal}, {"<", relation::less},
             {"<=", relation::at_most}, {">", relation::greater},  {">=", relation::at_least}};
         const std::string_view how = parts.size() == 3 ? string_in(parts[1]).value_or("") : "";

@@ -1,6 +1,7 @@
 #include "find/sql.hpp"
 
 #include "base/reserved_key.hpp"
+#include "base/system/threads.hpp"
 #include "replica/api/weak_replica.hpp"
 #include "replica/state/shown_objects.hpp"
 
@@ -276,7 +277,7 @@ result<sql_watch> sql_watch::open(replica& of, std::string query, sql_options ho
     if (auto follows = watched.follow(of, watched.how.prefix); !follows)
         return fail(follows.error());
     auto running = std::make_unique<worker>();
-    running->thread = std::jthread(
+    running->thread = start_thread<std::jthread>(
         [own = std::move(watched)](const std::stop_token& stop) mutable { own.run(stop); });
     return sql_watch(std::move(running));
 }

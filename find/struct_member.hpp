@@ -8,7 +8,6 @@
 #include <limits>
 #include <optional>
 #include <ratio>
-#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -35,8 +34,7 @@ template <has_fields Struct, class T>
         }
     });
     if (out.name.empty())
-        throw std::invalid_argument(
-            "where and order_by need a struct member that weft::fields lists");
+        throw_invalid_argument("where and order_by need a struct member that weft::fields lists");
     return out;
 }
 

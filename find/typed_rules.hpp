@@ -7,7 +7,6 @@
 #include <functional>
 #include <optional>
 #include <span>
-#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -62,7 +61,7 @@ custom(std::string name,
         return struct_codec::resolve_typed(what, {is_optional<T>, read, ask});
     };
     auto made = struct_codec::make_typed_strategy(std::move(name), std::move(resolve));
-    if (!made) throw std::invalid_argument(made.error().detail);
+    if (!made) throw_invalid_argument(made.error().detail.c_str());
     return {std::move(*made)};
 }
 

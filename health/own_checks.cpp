@@ -1,5 +1,7 @@
 #include "health/own_checks.hpp"
 
+#include "base/system/threads.hpp"
+
 #include <algorithm>
 #include <condition_variable>
 #include <map>
@@ -13,7 +15,7 @@ using steady = std::chrono::steady_clock;
 
 struct own_checks::runner {
     explicit runner(own_check what) : check(std::move(what)) {
-        thread = std::jthread([this](const std::stop_token& stop) { run(stop); });
+        thread = start_thread<std::jthread>([this](const std::stop_token& stop) { run(stop); });
     }
 
     [[nodiscard]] result<void> look() const {

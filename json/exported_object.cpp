@@ -133,7 +133,7 @@ bool describe(json::object& out, const map_store& around, const object& there, t
 // Of a list with objects in it.
 json::array elements_of_list(const map_store& around, const object& list,
                              std::vector<std::string_view>& path, const conflict_index& conflicts) {
-    static const map_store nothing;
+    static const auto& nothing = *new map_store();
     json::array out;
     auto add = [&](item_id item, std::string_view character, const value* element) {
         json::object one;

@@ -1,5 +1,6 @@
 #include "json/extended.hpp"
 
+#include "base/system/c_locale.hpp"
 #include "crdt/json_scanner.hpp"
 #include "json/text.hpp"
 #include "json/values.hpp"
@@ -36,6 +37,7 @@ std::optional<std::int64_t> time_in(const std::string& text) {
     char zone = 0;
     int zone_hour = 0;
     int zone_minute = 0;
+    const c_locale with_point;
     int read = std::sscanf(text.c_str(), "%d-%u-%uT%d:%d:%lf%c%2d:%2d", &year, &month, &day, &hour,
                            &minute, &second, &zone, &zone_hour, &zone_minute);
     std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month),
@@ -71,6 +73,7 @@ std::optional<value> extended_value(const json::object& from) {
     }
     if (text == nullptr) return std::nullopt;
     if (what == "$numberDouble") {
+        const c_locale with_point;
         char* end = nullptr;
         const double number = std::strtod(text->c_str(), &end); // knows Infinity and NaN, too
         return text->empty() || *end != '\0' ? std::nullopt : std::optional(value(number));

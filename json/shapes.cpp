@@ -21,7 +21,7 @@ value container_as_json(const stored_fields& in, const stored_fields::entry& fie
 
 const std::map<std::string_view, shape_type>& plain_types() {
     using kind = shape_type::kind;
-    static const std::map<std::string_view, shape_type> all{
+    static const auto& all = *new std::map<std::string_view, shape_type>{
         {"value", {.holds = kind::single}},
         {"any", {.holds = kind::any, .as_json = &container_as_json}},
         {"bool", {.holds = kind::boolean}},

@@ -50,7 +50,7 @@ result<std::optional<type_id>> type_of(const json::object& operation) {
 
 // Checks the name of the operation, and the names of its fields.
 result<void> check_names(std::string_view what, const json::object& operation) {
-    static const std::map<std::string_view, std::vector<std::string_view>> own_fields = {
+    static const auto& own_fields = *new std::map<std::string_view, std::vector<std::string_view>>{
         {"set", {"value", "as", "key_field"}},
         {"incr", {"by", "at_least", "at_most"}},
         {"transfer", {"amount", "to"}},

@@ -13,6 +13,7 @@
 #include "node/client.hpp"
 #include "node/terminal.hpp"
 #include "recovery/archive/restore.hpp"
+#include "replica/types/engine_options.hpp"
 #include "replica/types/options.hpp"
 
 #include <algorithm>

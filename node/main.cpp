@@ -7,7 +7,6 @@
 
 #include <cstdio>
 #include <exception>
-#include <openssl/crypto.h>
 
 int main(int argc, char** argv) try {
     weft::fit_allocator_to_address_limit(argv);
@@ -21,9 +20,6 @@ int main(int argc, char** argv) try {
                    stderr);
         throw std::bad_alloc();
     });
-    // A thread that talks to an archive may use OpenSSL while the program ends, so OpenSSL must not clean up
-    // at exit.
-    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     auto parsed = weft::parse_command_line(static_cast<int>(arguments.size()), arguments.data());
     if (auto* asked = std::get_if<weft::command>(&parsed)) {
         if (auto refused = weft::confine_to_drill(*asked)) parsed = *refused;

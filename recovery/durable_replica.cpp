@@ -6,7 +6,7 @@
 #include "base/system/files.hpp"
 #include "base/system/machine.hpp"
 #include "base/system/process.hpp"
-#include "base/unreadable_block.hpp"
+#include "base/system/threads.hpp"
 #include "clock/system_time.hpp"
 #include "recovery/accept_stream.hpp"
 #include "recovery/archive/empty_start.hpp"
@@ -18,6 +18,7 @@
 #include "recovery/open_replica.hpp"
 #include "recovery/opening.hpp"
 #include "recovery/rekey.hpp"
+#include "recovery/repair_areas.hpp"
 #include "recovery/scratch_blocks.hpp"
 #include "recovery/working_memory.hpp"
 #include "replica/api/replica_probe.hpp"
@@ -35,13 +36,19 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
-#include <cstdlib>
 #include <future>
+#include <openssl/crypto.h>
 #include <stdexcept>
 #include <thread>
 
 namespace weft {
 namespace {
+
+// A replica in a global closes after the handlers of atexit, and may still need OpenSSL then. OpenSSL
+// registers its handler at its first use, so this runs before the program's own constructors.
+[[gnu::constructor(101)]] void keep_openssl_at_exit() {
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
 
 // Most applications allocate with glibc, which keeps freed memory between blocks that are in use. So the
 // memory of a removed state, or of a peak, would stay with the process. This class gives it back to the
@@ -325,7 +332,7 @@ void durable_replica::end::operator()(parts* owned) const {
     if (owned->run.in_loop_thread() || owned->run.in_application_call()) {
         owned->events.end_application();
         if (owned->opened) engine_port::of(*owned->opened).end_events();
-        std::thread([owned] { delete owned; }).detach();
+        start_thread([owned] { delete owned; }).detach();
     } else {
         delete owned;
     }
@@ -443,18 +450,7 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     p.files = std::move(*files);
     p.wait_for_events(); // so that none is delivered beside those of a rebuild
     auto opened = p.on_loop([&] {
-        replica_home home{
-            {p.time, p.random, *p.files, p.run, p.events}, *p.transports, [&p](const error& why) {
-                if (why.detail.ends_with(unreadable_block::remedy))
-                    return; // the log can be trusted
-                offer_line(standard_error,
-                           one_line("weft: the disk failed, the process stops: " + to_string(why)));
-                // The loop ends here, so another thread waits until the application was told.
-                std::thread([&p] {
-                    p.wait_for_events();
-                    std::abort();
-                }).detach();
-            }};
+        replica_home home{{p.time, p.random, *p.files, p.run, p.events}, *p.transports, {}};
         home.writers_can_wait = true;
         home.device_transports = &*p.device_transports;
         if (*device_keys) home.device_pin = [keys = *device_keys] { return keys->pin(); };
@@ -521,10 +517,10 @@ result<repair_report> repair_replica(const std::string& directory, const replica
     if (!files) return fail(files.error());
     scratch_blocks scratch(directory, options.cache_bytes);
     return scratch.run([&] {
-        replica_options paged = options;
+        engine_options paged(options);
         paged.cache = scratch.cache;
         paged.blocks = scratch.store;
-        return repair_replica(env{time, random, **files, run, nobody}, paged, dry_run);
+        return repair_member(env{time, random, **files, run, nobody}, paged, dry_run);
     });
 }
 

@@ -77,8 +77,6 @@ encryption_key random_key() {
 }
 
 store_key derived_key(const store_key& key, byte_view salt, const std::string& purpose) {
-    // A replica may be closed at the program's exit, and must encrypt its last records then.
-    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     std::unique_ptr<EVP_KDF, decltype(&EVP_KDF_free)> kind(EVP_KDF_fetch(nullptr, "HKDF", nullptr),
                                                            EVP_KDF_free);
     WEFT_CHECK(kind != nullptr);

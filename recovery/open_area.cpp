@@ -64,7 +64,7 @@ private:
 };
 
 // What all areas have of the member's options. The member's core links and votes.
-replica_options options_of_areas(replica_options options) {
+engine_options options_of_areas(engine_options options) {
     options.listen = options.peers = options.join = {};
     options.listen_devices = options.advertise_devices = {};
     options.advertise.clear();
@@ -81,7 +81,7 @@ replica_options options_of_areas(replica_options options) {
     return options;
 }
 
-result<std::shared_ptr<driver>> open_area(const replica_home& member, replica_options options,
+result<std::shared_ptr<driver>> open_area(const replica_home& member, engine_options options,
                                           area_opening how, std::shared_ptr<rule_names> unmatched) {
     options.area = how.name;
     options.conflict_rules = std::move(how.conflict_rules);
@@ -106,7 +106,7 @@ result<std::shared_ptr<driver>> open_area(const replica_home& member, replica_op
 }
 
 // Decides whether the member is partial, and has the directory remember it.
-result<void> settle_hold(area_store& store, replica_options& options, const std::string& place) {
+result<void> settle_hold(area_store& store, engine_options& options, const std::string& place) {
     auto own = store.directory("");
     bool was_partial = own->open(partial_name).has_value();
     if (options.new_cluster) (void)own->remove(promoted_name); // if it is there
@@ -140,10 +140,7 @@ result<void> note_partial(area_store& store) {
     return write_whole(*store.directory(""), partial_name, {});
 }
 
-result<void> check_hold(const replica_options& options) {
-    if (!options.area.empty())
-        return fail(errc::invalid_argument,
-                    "replica_options::area is for weft's internal use: name areas in `hold`");
+result<void> check_hold(const engine_options& options) {
     if (options.hold.size() == 1 && options.hold.front() == all_areas) return {};
     for (const std::string& name : options.hold) {
         auto good = name.empty() ? result<void>() : check_area_name(name);
@@ -152,8 +149,7 @@ result<void> check_hold(const replica_options& options) {
     return {};
 }
 
-result<std::shared_ptr<local_member>> open_member(const replica_home& home,
-                                                  replica_options& options,
+result<std::shared_ptr<local_member>> open_member(const replica_home& home, engine_options& options,
                                                   const version_vector& common, bool copied) {
     env environment = home.doors;
     volume_options how{.cluster = options.cluster,

@@ -29,11 +29,11 @@ struct engine_place {
 };
 
 // Replays the directory of one area, the common one too, and starts its driver. In open_replica.cpp.
-[[nodiscard]] result<std::shared_ptr<driver>>
-open_engine(replica_home home, replica_options options, engine_place place);
+[[nodiscard]] result<std::shared_ptr<driver>> open_engine(replica_home home, engine_options options,
+                                                          engine_place place);
 
 // invalid_argument if `hold` names no areas, or does not fit the other options.
-[[nodiscard]] result<void> check_hold(const replica_options& options);
+[[nodiscard]] result<void> check_hold(const engine_options& options);
 
 // Opens the volume of a member, and makes the owner of its parts. The directory remembers that its member is
 // partial, so `options.hold` may change: afterwards it is empty only for a full member. `common` and `copied`
@@ -41,7 +41,7 @@ open_engine(replica_home home, replica_options options, engine_place place);
 //
 //   invalid_argument   `hold` names areas, and this is a full member that has some
 [[nodiscard]] result<std::shared_ptr<local_member>> open_member(const replica_home& home,
-                                                                replica_options& options,
+                                                                engine_options& options,
                                                                 const version_vector& common,
                                                                 bool copied);
 

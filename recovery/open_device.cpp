@@ -15,7 +15,7 @@ std::string name_in_identity(disk& files) {
     return known && *known ? (*known)->member : "";
 }
 
-result<void> check_member_options(disk& files, const replica_options& options) {
+result<void> check_member_options(disk& files, const engine_options& options) {
     if (is_device_name(options.name) && name_in_identity(files) != options.name) {
         return fail(errc::invalid_argument,
                     "names that begin with 'device/' are for devices: give the member another "
@@ -26,7 +26,7 @@ result<void> check_member_options(disk& files, const replica_options& options) {
     return {};
 }
 
-result<void> check_device_options(const replica_options& options, const invitation& given) {
+result<void> check_device_options(const engine_options& options, const invitation& given) {
     const std::array<std::pair<bool, const char*>, 7> of_members{
         {{!options.listen.empty() || !options.advertise.empty() || !options.advertise_also.empty(),
           "listens for members (--listen)"},
@@ -70,7 +70,7 @@ result<std::optional<invitation>> choose_invitation(disk& files, const std::stri
 
 } // namespace
 
-result<void> settle_device_options(disk& files, replica_options& options) {
+result<void> settle_device_options(disk& files, engine_options& options) {
     options.device_token.clear();
     auto chosen = choose_invitation(files, options.invitation);
     if (!chosen) return fail(chosen.error());

@@ -44,7 +44,7 @@ namespace {
 
 constexpr std::size_t service_url_bytes_max = 1'024;
 
-result<void> check_line_options(const replica_options& options) {
+result<void> check_line_options(const engine_options& options) {
     if (options.rate_bytes_per_s > 0 && options.rate_bytes_per_s < limits::rate_bytes_per_s_min) {
         return fail(
             errc::invalid_argument,
@@ -76,7 +76,7 @@ result<void> check_name(std::string_view what, std::string_view name, bool may_b
 }
 
 // Limits that the application did not choose become smaller on a small disk.
-void fit_disk(replica_options& options, std::uint64_t size) {
+void fit_disk(engine_options& options, std::uint64_t size) {
     if (size == 0) return;
     if (options.log_bytes_max == limits::log_bytes_max)
         options.log_bytes_max = std::min(options.log_bytes_max, size / limits::disk_per_log);
@@ -104,7 +104,7 @@ bool names_this_host(std::string_view url, const std::vector<std::string>& liste
 }
 
 // A URL of this replica itself is no peer.
-void leave_out_self(env& environment, replica_options& options) {
+void leave_out_self(env& environment, engine_options& options) {
     auto leads_here = [&](const std::string& url) {
         if (!names_this_host(url, options.listen)) return false;
         environment.events.on(
@@ -116,7 +116,7 @@ void leave_out_self(env& environment, replica_options& options) {
     std::erase_if(options.join, leads_here);
 }
 
-result<void> check_options(const replica_options& options) {
+result<void> check_options(const engine_options& options) {
     if (auto good = check_name("the member's name", options.name, false); !good) return good;
     if (auto good = check_name("the cluster's name", options.cluster, false); !good) return good;
     if (auto good = check_name("the region", options.region, true); !good) return good;
@@ -159,7 +159,7 @@ result<void> check_options(const replica_options& options) {
 }
 
 // Opens the stores of the archive and of regular backups once, to find out whether their options are right.
-result<void> check_stores(replica_home& home, const replica_options& options) {
+result<void> check_stores(replica_home& home, const engine_options& options) {
     auto check = [&](const std::string& url, const store_options& how) -> result<void> {
         if (url.empty()) return {};
         auto store = home.archive.open(url, how);
@@ -232,13 +232,13 @@ result<std::optional<identity>> find_identity(env& environment, const std::strin
 }
 
 // On a LAN the first member needs --new-cluster until a second one has joined.
-bool founds_on_lan(const replica_options& options, const core& state) {
+bool founds_on_lan(const engine_options& options, const core& state) {
     return std::ranges::count(options.join, "lan", url_scheme) > 0 &&
            !read_catalogue(state.data.history.objects()).exists;
 }
 
 // Decides who the replica is from now on. `there` is what was replayed.
-identity identify(env& environment, const replica_options& options,
+identity identify(env& environment, const engine_options& options,
                   const std::optional<identity>& known, const directory_facts& facts,
                   std::span<const snapshot_info> snapshots, const replayed_state& there,
                   const engine_place& place, bool& may_be_copy) {
@@ -341,7 +341,7 @@ result<bool> begin_log(env& environment, snapshot_store& snapshots, wal& log, lo
 }
 
 // Opens the audit trail, and gives it the decisions of the replay that it lacks.
-result<std::unique_ptr<audit_log>> open_trail(env& environment, const replica_options& options,
+result<std::unique_ptr<audit_log>> open_trail(env& environment, const engine_options& options,
                                               core& decisions, replica_id self) {
     auto trail = audit_log::open(environment, {.age_ms_max = options.audit_age_ms_max,
                                                .bytes_max = options.audit_bytes_max});
@@ -447,7 +447,7 @@ private:
 
 } // namespace
 
-result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options options,
+result<std::shared_ptr<driver>> open_engine(replica_home home, engine_options options,
                                             engine_place place) try {
     env& environment = home.doors;
     auto lock = environment.files.lock();
@@ -566,7 +566,7 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
         started = host_of(*engine).start_mender(std::move(afresh));
         if (started) started = engine->start();
     });
-    if (!is_read || (engine->has_failed() && options.is_common()))
+    if (!is_read || (options.is_common() && (engine->has_failed() || options.failure->is_set())))
         started = fail(engine->why_closed());
     if (!started) {
         (void)engine->close(); // a clean stop: the next attempt goes on under the same id
@@ -581,7 +581,7 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
 result<std::unique_ptr<replica>> open_replica(replica_home home,
                                               const replica_options& requested) try {
     env& environment = home.doors;
-    replica_options options = requested;
+    engine_options options(requested);
     options.private_schemes = home.transports.private_schemes();
     if (auto keyed = check_keyed(environment.files, options.dir_key); !keyed)
         return fail(keyed.error());
@@ -633,7 +633,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
         started = ties_of(*engine).all->start(engine);
         if (started && !options.cache) erase_blocks_of_areas(environment, *ties_of(*engine).all);
     });
-    if (engine->has_failed()) started = fail(engine->why_closed());
+    if (engine->closed()) started = fail(engine->why_closed());
     if (!started) {
         (void)engine->close();
         return fail(started.error());
@@ -650,6 +650,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     }
     back_up_regularly(port);
     guard_empty_start(port);
+    engine->set_on_failure(options.on_failure);
     auto out = std::make_unique<replica>(std::move(engine));
     enable_primary_by_option(*out);
     return out;

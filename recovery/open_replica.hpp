@@ -17,7 +17,8 @@ namespace weft {
 struct replica_home {
     env doors; // `doors.files` is the replica's directory; open_with_key encrypts it
     transport_registry& transports;
-    std::function<void(const error&)> on_fatal; // see driver_parts
+    // As replica_options::on_failure, but at once and on the loop, also during the start. May be empty.
+    std::function<void(const error&)> on_fatal;
     archive_environment archive = archive_environment::real();
     // Keys are packed by default, and writes are refused before the process runs out of memory. A simulation
     // turns that off.
@@ -90,8 +91,7 @@ private:
 
 // Opens a replica with a real environment in `directory`, which is made if it is missing. `on_event` gets
 // events about links, peers and warnings, and is called like other callbacks. Without it, warnings go to
-// standard error. If the disk fails, the process is aborted, because its answers could not be trusted any
-// more.
+// standard error. If the disk fails, the replica stops: see replica_options::on_failure.
 //
 //   auto r = weft::open_replica("/var/lib/app", {.name = "berlin", .peers = {"tcp://oslo:7411"}});
 //   if (!r) return complain(r.error());

@@ -40,7 +40,7 @@ result<void> check_heads(const image_header& saved, const image_header& snapshot
     return {};
 }
 
-bool fits_identity(const checkpoint& saved, const replica_options& options,
+bool fits_identity(const checkpoint& saved, const engine_options& options,
                    const std::optional<identity>& known) {
     return saved.image.header.cluster == options.cluster && (!known || saved.base == known->base);
 }
@@ -66,7 +66,7 @@ result<image_header> newest_snapshot_header(env& environment, std::span<const sn
 }
 
 result<replayed_state> replay_from_checkpoint(env& environment, std::span<const snapshot_info> kept,
-                                              const replica_options& options,
+                                              const engine_options& options,
                                               const std::optional<identity>& known) try {
     auto saved = read_checkpoint(options.blocks, options.cache, options.conflict_rules, true);
     if (!saved) return fail(saved.error());
@@ -139,7 +139,7 @@ struct rebuild_reporter {
 };
 
 result<replayed_state> rebuild_blocks(env& environment, std::span<const snapshot_info> kept,
-                                      const replica_options& options,
+                                      const engine_options& options,
                                       const std::optional<identity>& known,
                                       const error& cause) try {
     block_store& store = *options.blocks;
@@ -170,7 +170,7 @@ result<state_image> copy_of(state_image saved, const paging& pages) {
 
 } // namespace
 
-void open_blocks(env& environment, replica_options& options) {
+void open_blocks(env& environment, engine_options& options) {
     if (!options.cache) return options.blocks.reset();
     auto folder = options.is_common() ? std::make_shared<block_folder>(environment)
                                       : options.blocks->folder();
@@ -179,7 +179,7 @@ void open_blocks(env& environment, replica_options& options) {
 }
 
 result<replayed_state> replay_with_blocks(env& environment, std::span<const snapshot_info> kept,
-                                          const replica_options& options,
+                                          const engine_options& options,
                                           const std::optional<identity>& known) {
     if (!options.blocks) {
         auto out =
@@ -196,7 +196,7 @@ result<replayed_state> replay_with_blocks(env& environment, std::span<const snap
     return out;
 }
 
-std::unique_ptr<area_paging> make_paging(const replica_options& options) {
+std::unique_ptr<area_paging> make_paging(const engine_options& options) {
     return options.blocks ? std::make_unique<area_paging>(options.blocks, options.is_common())
                           : nullptr;
 }
@@ -214,7 +214,7 @@ void erase_blocks_of_areas(env& member, area_set& areas) {
 }
 
 result<std::optional<state_image>>
-salvage_checkpoint(disk& member, const replica_options& options,
+salvage_checkpoint(disk& member, const engine_options& options,
                    const std::optional<identity>& known, const version_vector& rescued,
                    const image_header& snapshot,
                    const std::function<result<log_heads>(log_index)>& heads_at) try {

@@ -236,7 +236,7 @@ private:
         auto member = member_.lock();
         if (!member || member->closed()) return;
         if (!log_) return next_area(*member);
-        driver& engine = area_ ? area_->engine() : *member;
+        driver& engine = area_ ? driver_of(*area_) : *member;
         if (engine.closed()) return give_up(engine.why_closed());
         bool ready = area_
                          ? !ties_of(engine).awaits
@@ -372,7 +372,7 @@ result<void> set_aside_member(disk& files) {
     return files.sync_directory();
 }
 
-void write_again_later(env environment, const replica_options& options,
+void write_again_later(env environment, const engine_options& options,
                        const std::shared_ptr<driver>& by) {
     auto names = environment.files.list();
     bool unfinished =

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <memory>
 
@@ -22,7 +22,7 @@ class driver;
 //
 //   events  rejoin.done says how much was written, and how much stays listed. rejoin.incomplete: some of it
 //           is no longer in the old log, but only in a snapshot. rejoin.failed: the old log cannot be read
-void write_again_later(env environment, const replica_options& options,
+void write_again_later(env environment, const engine_options& options,
                        const std::shared_ptr<driver>& by);
 
 } // namespace weft

@@ -41,7 +41,7 @@ bool may_follow(byte_view from, std::uint64_t runs_before, std::size_t offset) {
 // One repair of one directory.
 class salvage {
 public:
-    salvage(env& environment, const replica_options& options, repair_report& report)
+    salvage(env& environment, const engine_options& options, repair_report& report)
         : environment_(environment), options_(options), report_(report) {}
 
     result<void> read(disk& member, const std::optional<identity>& known);
@@ -68,7 +68,7 @@ private:
     void move_end_past(std::uint64_t index) { at_ = std::max(at_, index + 1); }
 
     env& environment_;
-    const replica_options& options_;
+    const engine_options& options_;
     repair_report& report_;
     std::unique_ptr<core> state_;  // null in a pass that only looks for `heads_`
     image_header newest_snapshot_; // of those whose header can be read
@@ -252,7 +252,7 @@ result<std::vector<shared_bytes>> salvage::read_aside(std::unique_ptr<core> stat
 }
 
 // Appends what an earlier repair could not use yet.
-result<void> regain(env& environment, const replica_options& options, replayed_state there,
+result<void> regain(env& environment, const engine_options& options, replayed_state there,
                     repair_report& report, bool dry_run) {
     repair_report discarded; // what is damaged there was said when it was put aside
     auto runs = salvage(environment, options, discarded).read_aside(std::move(there.start.state));
@@ -412,11 +412,16 @@ std::vector<std::string> describe(const repair_report& report) {
 }
 
 result<repair_report> repair_replica(env environment, const replica_options& options,
-                                     bool dry_run) try {
+                                     bool dry_run) {
+    return repair_member(environment, engine_options(options), dry_run);
+}
+
+result<repair_report> repair_member(env environment, const engine_options& options,
+                                    bool dry_run) try {
     auto lock = environment.files.lock();
     if (!lock) return fail(lock.error());
     if (auto whole = check_restored(environment.files); !whole) return fail(whole.error());
-    auto report = repair_history(environment, options, dry_run);
+    auto report = repair_history(environment, environment.files, options, dry_run);
     if (!report) return report;
     if (auto done = repair_areas(environment, options, dry_run, *report); !done)
         return fail(done.error());
@@ -425,12 +430,7 @@ result<repair_report> repair_replica(env environment, const replica_options& opt
     return fail(why.error());
 }
 
-result<repair_report> repair_history(env environment, const replica_options& options,
-                                     bool dry_run) {
-    return repair_history(environment, environment.files, options, dry_run);
-}
-
-result<repair_report> repair_history(env environment, disk& member, const replica_options& options,
+result<repair_report> repair_history(env environment, disk& member, const engine_options& options,
                                      bool dry_run) {
     repair_report report;
     std::string stopped; // why it does not open

@@ -49,10 +49,6 @@ struct repair_report {
 [[nodiscard]] result<repair_report> repair_replica(env environment, const replica_options& options,
                                                    bool dry_run = false);
 
-// The same for the files of one area, or of the common one. The caller has locked the directory.
-[[nodiscard]] result<repair_report> repair_history(env environment, const replica_options& options,
-                                                   bool dry_run);
-
 // Renames a file so that nothing reads it any more, durably; gives the name that it is stored under.
 [[nodiscard]] result<std::string> put_aside(disk& files, const std::string& name);
 

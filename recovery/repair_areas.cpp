@@ -19,7 +19,7 @@ namespace {
 constexpr std::string_view area_summary_file = "area.weft";
 
 result<void> repair_area(env environment, disk& files, const std::string& area,
-                         replica_options options, bool dry_run, repair_report& report) {
+                         engine_options options, bool dry_run, repair_report& report) {
     if (area.empty()) return {}; // that directory is the member's own
     options.cluster = cluster_of_area(options.cluster, area);
     options.area = area;
@@ -57,7 +57,7 @@ result<void> write_salvaged(disk& into, const salvaged_files& files) {
     return {};
 }
 
-result<void> check_damaged_areas(env environment, const replica_options& options,
+result<void> check_damaged_areas(env environment, const engine_options& options,
                                  repair_report& report) {
     auto all = salvage_volume(environment.files, options.cluster);
     if (!all) return fail(all.error());
@@ -73,7 +73,7 @@ struct common_facts {
     version_vector held;  // for the records that depend on it
     bool partial = false; // as the list of members has this member
 };
-result<common_facts> read_common(env environment, const replica_options& options) {
+result<common_facts> read_common(env environment, const engine_options& options) {
     auto kept = list_snapshots(environment.files);
     if (!kept) return fail(kept.error());
     std::optional<identity> known = load_identity(environment.files).value_or(std::nullopt);
@@ -84,7 +84,7 @@ result<common_facts> read_common(env environment, const replica_options& options
     return common_facts{there->start.state->applied(), self != nullptr && self->what.partial};
 }
 
-result<void> renew_volume(env environment, const replica_options& options, repair_report& report) {
+result<void> renew_volume(env environment, const engine_options& options, repair_report& report) {
     auto all = salvage_volume(environment.files, options.cluster);
     if (!all) return fail(all.error());
     auto common = read_common(environment, options);
@@ -107,7 +107,7 @@ result<void> renew_volume(env environment, const replica_options& options, repai
     return (*volume)->close();
 }
 
-result<void> repair_in_volume(env environment, const replica_options& options,
+result<void> repair_in_volume(env environment, const engine_options& options,
                               repair_report& report) {
     auto common = read_common(environment, options);
     if (!common) return fail(common.error());
@@ -126,7 +126,7 @@ result<void> repair_in_volume(env environment, const replica_options& options,
 
 } // namespace
 
-result<void> repair_areas(env environment, const replica_options& options, bool dry_run,
+result<void> repair_areas(env environment, const engine_options& options, bool dry_run,
                           repair_report& report) {
     auto names = environment.files.list();
     if (!names) return fail(names.error());

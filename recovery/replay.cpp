@@ -10,12 +10,12 @@ namespace weft {
 namespace {
 
 // A log is dropped by whole segments, so a small limit needs small ones.
-std::uint64_t segment_bytes(const replica_options& options) {
+std::uint64_t segment_bytes(const engine_options& options) {
     return std::min(options.log_segment_bytes, options.log_bytes_max / 8);
 }
 
 result<std::unique_ptr<core>> load_one(env& environment, log_index at,
-                                       const replica_options& options,
+                                       const engine_options& options,
                                        std::optional<log_index> rules_since, replica_id slow_clock,
                                        std::uint64_t seed, version_vector& floor) {
     state_image image;
@@ -37,7 +37,7 @@ result<std::unique_ptr<core>> load_one(env& environment, log_index at,
 // Reads only the headers of older snapshots; the running replica verifies the rest bit by bit. A snapshot of
 // another cluster is no disk fault, so it stops the start.
 result<void> check_older(env& environment, std::span<const snapshot_info> older,
-                         const replica_options& options, starting_state& out) {
+                         const engine_options& options, starting_state& out) {
     for (const snapshot_info& one : older) {
         auto header = read_snapshot_header(environment.files, one.at, options.cluster);
         if (header) continue;
@@ -69,7 +69,7 @@ error with_causes(const std::string& place, const std::vector<std::string>& miss
 } // namespace
 
 result<starting_state> load_newest(env& environment, std::span<const snapshot_info> kept,
-                                   const replica_options& options, std::optional<log_index> base,
+                                   const engine_options& options, std::optional<log_index> base,
                                    std::optional<log_index> rules_since, replica_id slow_clock) {
     starting_state out;
     std::uint64_t seed = environment.random.draw();
@@ -104,18 +104,18 @@ result<starting_state> load_newest(env& environment, std::span<const snapshot_in
 }
 
 std::optional<log_index> rules_since(const std::optional<identity>& known,
-                                     const replica_options& options) {
+                                     const engine_options& options) {
     if (!known || known->rules_version != options.conflict_rules.version()) return std::nullopt;
     return known->rules_since;
 }
 
-std::uint64_t worth_skipping_bytes(const replica_options& options) {
+std::uint64_t worth_skipping_bytes(const engine_options& options) {
     constexpr std::uint64_t segments = 8;
     return segments * std::min(options.log_segment_bytes, large_segment_bytes / segments);
 }
 
 result<std::unique_ptr<wal>> replay_log(env& environment, starting_state& into, wal_options how) {
-    const replica_options& options = into.state->basics.options;
+    const engine_options& options = into.state->basics.options;
     how.from = into.at;
     how.cluster = options.cluster;
     how.segment_bytes_target = segment_bytes(options);
@@ -129,7 +129,7 @@ result<std::unique_ptr<wal>> replay_log(env& environment, starting_state& into, 
 }
 
 result<replayed_state> replay_directory(env& environment, std::span<const snapshot_info> kept,
-                                        const replica_options& options,
+                                        const engine_options& options,
                                         const std::optional<identity>& known,
                                         std::uint64_t skipped_bytes_min) {
     std::optional<log_index> base = known ? known->base : std::nullopt;

@@ -30,12 +30,12 @@ struct starting_state {
 //   slow_clock    as in clocks::had_slow_clock; 0 if the clock was right
 //   log_damaged   every snapshot from `base` on is damaged or missing, and the log cannot stand in for them
 [[nodiscard]] result<starting_state>
-load_newest(env& environment, std::span<const snapshot_info> kept, const replica_options& options,
+load_newest(env& environment, std::span<const snapshot_info> kept, const engine_options& options,
             std::optional<log_index> base, std::optional<log_index> rules_since,
             replica_id slow_clock = {});
 // The log index since which the conflict rules of `options` apply; nothing if the directory had other rules.
 [[nodiscard]] std::optional<log_index> rules_since(const std::optional<identity>& known,
-                                                   const replica_options& options);
+                                                   const engine_options& options);
 
 // Opens the log, and applies its runs from `into.at` on. The core's options fill in the rest of `how`.
 [[nodiscard]] result<std::unique_ptr<wal>> replay_log(env& environment, starting_state& into,
@@ -53,11 +53,11 @@ struct replayed_state {
 };
 [[nodiscard]] result<replayed_state> replay_directory(env& environment,
                                                       std::span<const snapshot_info> kept,
-                                                      const replica_options& options,
+                                                      const engine_options& options,
                                                       const std::optional<identity>& known,
                                                       std::uint64_t skipped_bytes_min = UINT64_MAX);
 
 // From how many bytes on a start leaves unread what it does not need: see wal_options and volume_options.
-[[nodiscard]] std::uint64_t worth_skipping_bytes(const replica_options& options);
+[[nodiscard]] std::uint64_t worth_skipping_bytes(const engine_options& options);
 
 } // namespace weft

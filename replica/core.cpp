@@ -9,7 +9,7 @@
 
 namespace weft {
 
-core::core(replica_options options, std::uint64_t seed)
+core::core(engine_options options, std::uint64_t seed)
     : basics(std::move(options), seed), data(basics), links(basics, data),
       relayed(basics, data, links) {
     if (basics.options.is_common()) {

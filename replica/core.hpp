@@ -16,7 +16,7 @@ namespace weft {
 //            step
 class core {
 public:
-    core(replica_options options, std::uint64_t seed);
+    core(engine_options options, std::uint64_t seed);
     core(const core&) = delete;
     core& operator=(const core&) = delete;
 

@@ -6,7 +6,7 @@
 
 namespace weft {
 
-basic_parts::basic_parts(replica_options chosen, std::uint64_t seed)
+basic_parts::basic_parts(engine_options chosen, std::uint64_t seed)
     : options(std::move(chosen)), random(seed),
       readers(options.is_common() ? read_gate::many_places : read_gate::few_places),
       clocks(options, step), presence(options, random, step), messages(options, random, step) {

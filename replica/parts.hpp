@@ -30,9 +30,9 @@ class device_sessions; // replica/links/device_sessions.hpp
 
 // What all other parts of a replica share.
 struct basic_parts {
-    basic_parts(replica_options chosen, std::uint64_t seed);
+    basic_parts(engine_options chosen, std::uint64_t seed);
 
-    replica_options options;
+    engine_options options;
     random_generator random;
     read_gate readers;
     weft::step_context step;

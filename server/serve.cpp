@@ -85,7 +85,7 @@ http_response answer_of(const result<reloaded>& changed) {
 }
 
 dr_settings with_stores(dr_settings dr, engine_port& port) {
-    const replica_options& options = port.options();
+    const engine_options& options = port.options();
     dr.stores = {options.archive, {.url = options.backups.url, .store = options.backups.store}};
     for (const auto& [address, region] : dr.places) {
         if (!options.archive.url.empty() && options.archive.url.find(address) != std::string::npos)

@@ -2,6 +2,7 @@
 
 #include "base/system/process.hpp"
 #include "base/system/sockets.hpp"
+#include "base/system/threads.hpp"
 
 #include <algorithm>
 #include <condition_variable>
@@ -48,7 +49,7 @@ void service_state::notify(const std::string& lines) const { send_local_datagram
 std::jthread feed_watchdog(const service_state& service, std::function<bool()> lives) {
     const auto period = service.watchdog();
     if (!period) return {};
-    return std::jthread(
+    return start_thread<std::jthread>(
         [&service, period = *period, lives = std::move(lives)](const std::stop_token& end) {
             while (sleeps_for(period, end)) {
                 if (lives()) service.notify("WATCHDOG=1");
@@ -64,8 +65,8 @@ more_time::more_time(const service_state& service, std::function<bool()> lives,
     std::string lines = "EXTEND_TIMEOUT_USEC=" + std::to_string(more.count()) + "\nWATCHDOG=1";
     auto pause = std::min(usual, service.watchdog().value_or(usual));
     service.notify(lines);
-    reporter_ = std::jthread([&service, lives = std::move(lives), most, pause,
-                              lines = std::move(lines)](const std::stop_token& end) {
+    reporter_ = start_thread<std::jthread>([&service, lives = std::move(lives), most, pause,
+                                            lines = std::move(lines)](const std::stop_token& end) {
         auto until = std::chrono::steady_clock::now() + most;
         while (sleeps_for(pause, end) && std::chrono::steady_clock::now() < until && lives())
             service.notify(lines);

@@ -150,7 +150,7 @@ result<void> planned_world::all_joined() {
 }
 
 result<void> planned_world::list_all(host& first) {
-    return first->engine().with_core([&](core& c) -> result<void> {
+    return driver_of(*first).with_core([&](core& c) -> result<void> {
         std::vector<catalogue_write> writes = writes_of(what_.shape);
         for (const member& m : what_.members) {
             member_settings states{m.url, m.region};

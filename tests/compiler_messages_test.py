@@ -49,6 +49,19 @@ class Mistakes(unittest.TestCase):
     def test_without_a_mistake_it_compiles(self):
         self.assertEqual(self.said('(void)r.lww_register<std::string>("x").get(); (void)now.size();'), (True, ""))
 
+    def said_of_headers(self, *flags):
+        command = [self.options[0], f"-I{ROOT}/include", f"-I{ROOT}", *flags, "-x", "c++", "-"]
+        text = "".join(f"#include <weft/{name}.hpp>\n" for name in ("weft", "async")) + "int main() {}\n"
+        return subprocess.run(command, input=text, capture_output=True, text=True, timeout=300).stderr
+
+    def test_a_program_needs_no_exceptions_and_is_told_of_an_old_standard_or_of_debug_containers(self):
+        self.assertEqual(self.said_of_headers("-std=c++20", "-fsyntax-only", "-fno-exceptions"), "")
+        errors = set(re.findall("error: (.*)", self.said_of_headers("-std=c++17", "-fsyntax-only")))
+        self.assertEqual(len(errors), 1)
+        self.assertIn("weft needs C++20", errors.pop())
+        self.assertIn("program_has_glibcxx_debug_but_weft_was_built_without_it",
+                      self.said_of_headers("-std=c++20", "-D_GLIBCXX_DEBUG", "-Wl,--gc-sections", "-o", "/dev/null"))
+
     def test_a_type_that_weft_cannot_keep(self):
         for mistake in ('r.lww_register<plain>("x");', 'r.set<const char*>("x");', 'r.map("x").put(pointing{"a"});',
                         'for (auto one : now.objects()) (void)one.get<plain>();'):

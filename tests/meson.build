@@ -32,7 +32,7 @@ programs = {
     unit['tests/sim_attachments'], unit['tests/sim_relays'], unit['tests/sim_rules'], unit['tests/sim_compaction']],
 }
 foreach folder : ['base', 'clock', 'resolve', 'election', 'topology', 'transport', 'health', 'server', 'records',
-    'replica', 'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links',
+    'guest', 'replica', 'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links',
     'replica/detours', 'replica/presence', 'replica/primary', 'replica/runtime', 'replica/state',
     'replica/trees', 'replica/undo']
   programs += {folder: unit['tests' / folder.underscorify()]}
@@ -40,6 +40,7 @@ endforeach
 if on_windows
   programs += {'windows': 'windows/system_test.cpp'}
 endif
+disk_calls = '-Wl,--wrap=write,--wrap=writev,--wrap=pwrite64,--wrap=renameat,--wrap=fdatasync'
 foreach folder, sources : programs
   if on_windows and folder not in ['base', 'clock', 'crdt', 'find', 'records', 'recovery', 'transport', 'windows']
     continue
@@ -48,7 +49,9 @@ foreach folder, sources : programs
   # The tests of these two layers use names that the replica has, too.
   header = folder in ['clock', 'crdt'] ? [] : precompiled['tests']
   program = executable('test_' + name, sources,
-    objects: optimized_first, link_whole: test_main, link_with: [sim_world, folder == 'server' ? server_static : []],
+    objects: optimized_first, link_whole: test_main,
+    link_with: [sim_world, folder in ['server', 'guest'] ? server_static : []],
+    link_args: folder == 'guest' ? disk_calls : [],
     dependencies: [test_needs, header], cpp_args: test_arguments,
     include_directories: root, override_options: of_cases)
   # The simulator's take longest, so they run in five processes.
@@ -106,6 +109,20 @@ foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'comman
 endforeach
 test('node_released_packed', import('python').find_installation(), args: [files('node/released_test.py'), weft_exe],
   env: {'WEFT_CACHE_BYTES': '0'}, depends: weft_exe, timeout: 1800, suite: ['node', 'early'])
+
+# The same tests in a program that has set a locale with a decimal comma.
+localedef = find_program('localedef', required: false)
+if localedef.found() and import('fs').exists('/usr/share/i18n/locales/de_DE')
+  german = custom_target('de_DE', output: 'de_DE', command: [localedef, '-i', 'de_DE', '-f', 'ISO-8859-1', '@OUTPUT@'])
+  weft_with_comma = executable('weft_with_comma', 'node/decimal_comma.cpp',
+    objects: [optimized_first, weft_exe.extract_all_objects(recursive: false)], link_with: node_parts,
+    cpp_args: '-DWEFT_LOCALES="@0@"'.format(meson.current_build_dir()), link_args: quick_start,
+    dependencies: [weft_server, with_mimalloc ? allocator : [], libedit], override_options: without_work)
+  foreach part : ['import', 'values', 'redis_answers']
+    test('node_' + part + '_comma', import('python').find_installation(),
+      args: [files('node' / part + '_test.py'), weft_with_comma], depends: german, timeout: 1800, suite: 'node')
+  endforeach
+endif
 
 record_program = executable('record_program', 'node/record_program.cpp',
   dependencies: [weft, precompiled['program']], include_directories: root, override_options: without_work)

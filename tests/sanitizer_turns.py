@@ -13,7 +13,7 @@ ASAN = {
         replica replica_api replica_areas replica_cluster replica_detours replica_history replica_links replica_presence
         replica_primary replica_runtime replica_state recovery yjs""",
     "asan-trees": "replica_trees replica_trees_packed replica_undo replica_undo_packed",
-    "asan-worlds": "sim sim_worlds sim_disks sim_links sim_areas sweep fuzz http server",
+    "asan-worlds": "sim sim_worlds sim_disks sim_links sim_areas sweep fuzz http server guest",
     "asan-cluster": """node node_primary node_archive node_drill node_topology node_identity node_conflicts node_network
         node_members node_bundle node_areas node_released node_released_packed node_together node_guarantees
         node_area_archive node_transports node_starts node_blocks node_large_store node_machines node_users
@@ -29,13 +29,14 @@ WITHOUT_ASAN = {
     "node_memory": "waits until memory is given back, and a sanitizer keeps what was freed",
     "transcript": "loads the library into a Python that lacks the sanitizer's runtime",
     "compiler_messages": "only compiles",
+    **{f"node_{part}_comma": f"repeats node_{part}" for part in ("import", "values", "redis_answers")},
     "docs": "runs nothing of weft",
     "ci_turns": "runs nothing of weft",
     "promise": "runs nothing of weft",
 }
 TURNS = {
     **ASAN,
-    "tsan": """base transport recovery server replica replica_api replica_areas replica_runtime node node_identity
+    "tsan": """base transport recovery server guest replica replica_api replica_areas replica_runtime node node_identity
         node_bounds node_watch""",
 }
 

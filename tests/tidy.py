@@ -96,7 +96,7 @@ CORE_USERS = {
 CORE_BUILDERS = ["recovery/open_area.cpp", "recovery/replay.hpp"]
 CORE_HEADERS = ["replica/core.hpp", "replica/parts.hpp", "replica/runtime/driver.hpp"]
 PORT_HEADER = "replica/member/engine_port.hpp"
-CORE_REACH = re.compile(r"\b(with_core|with_core_behind|with_open_core|unlocked_core)\b|(\.|->)engine\(\)|\bcore ?&")
+CORE_REACH = re.compile(r"\b(with_core|with_core_behind|with_open_core|unlocked_core)\b|\bdriver_of\(|\bcore ?&")
 
 # Both calls unpack all keys of a state. They are for released programs, and for tests.
 WHOLE_STATE = re.compile(r"(\.|->)(root|whole)\(\)|&keyspace::(root|whole)\b")
@@ -106,8 +106,8 @@ WHOLE_STATE_USERS = {"replica/state/paging/cold_keys.cpp": "checks its invariant
 FOREIGN = [
     (r"boost/(asio|beast)", ["transport/*.cpp", "transport/name_lookup.hpp", "transport/sockets.hpp",
                              "transport/*stream*.hpp", "node/*.cpp", "server/*.cpp", "server/http/*.hpp",
-                             "recovery/stores/s3_connection.cpp"]),
-    (r"boost/version", ["server/http/reader.hpp"]),
+                             "recovery/stores/s3_connection.cpp", "include/weft/asio.hpp"]),
+    (r"boost/version", ["server/http/reader.hpp", "include/weft/asio.hpp"]),
     (r"boost/url", ["transport/*.cpp", "node/*.cpp", "server/*.cpp", "recovery/stores/s3_*.cpp"]),
     (r"boost/(json|system)", ["transport/*.cpp", "transport/beast_stream.hpp", "json/*", "server/*", "node/*",
                               "c_api/*"]),
@@ -121,8 +121,8 @@ FOREIGN = [
                  "topology/*.cpp", "transport/pieces/piece_frame.cpp", "base/system/linux/filesystem_id.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",
                    "recovery/keys.cpp", "recovery/disk/encrypted_file.cpp", "base/sha256.cpp", "base/base64.cpp",
-                   "server/access_token_text.cpp", "node/main.cpp", "node/redis_import/redis_link.cpp",
-                   "c_api/replicas.cpp"]),
+                   "server/access_token_text.cpp", "node/redis_import/redis_link.cpp",
+                   "recovery/durable_replica.cpp"]),
     (r"fmt/", ["*.cpp"]),
     (r"expat", ["recovery/stores/s3_document.cpp"]),
     (r"utf8proc", ["base/whole_characters.cpp", "find/folding.cpp", "find/sqlite/functions.cpp",
@@ -157,6 +157,16 @@ NOT_PORTABLE = [
     (r"(filesystem::(?!path\b)\w+|fstream( \w+)?)\((?!\s*(native_path\(|std::filesystem::))", "give it native_path()"),
 ]
 WITH_SYSTEM_CALLS = ("base/system/", "node/linux/", "tests/", "bench/", "examples/")
+
+# What a library must not do in somebody's program. The last of each row is a name that makes it right in a file.
+NOT_AS_A_GUEST = [
+    (r"(?m)(?<!^)(?<!]] )\bstd::(j?thread|async)( \w+)?[({]\s*[^\s)}]", "use start_thread", None),
+    (r"\b(thread_pool)( \w+)?[({]", "start it in with_signals_blocked", "with_signals_blocked"),
+    (r"(?<!fmt::)\b(strto(d|f|ld)|sto(d|f|ld)|atof|v?sn?printf)\b", "it follows the locale: use fmt or <charconv>",
+     "c_locale"),
+]
+NOT_INSTALLED = [(r"\b(throw|try)\b", "programs without exceptions include this header", None)]
+WITH_OWN_PROCESS = ("node/", "tests/", "bench/", "examples/")
 
 # The only files that ask for what Linux alone has.
 LINUX_FILES = ("base/system/linux/", "node/linux/")
@@ -384,6 +394,17 @@ def check_portable(tree: Tree) -> None:
                 tree.report(path, number, f"{name} is for one system only")
 
 
+def check_guest(tree: Tree) -> None:
+    installed = set().union(*(closure(tree, path) for path in tree.named(".hpp") if path.startswith("include/weft/")))
+    for path in tree.named(".cpp", ".hpp"):
+        if path.startswith(WITH_OWN_PROCESS):
+            continue
+        code = without_comments_and_strings(tree.text[path])
+        for pattern, remedy, excuse in NOT_AS_A_GUEST + (NOT_INSTALLED if path in installed else []):
+            for match in re.finditer(pattern, code) if not (excuse and excuse in code) else []:
+                tree.report(path, code.count("\n", 0, match.start()) + 1, f"{match.group(1)}: {remedy}")
+
+
 def check_names(tree):
     for path in tree.text:
         stem = pathlib.PurePosixPath(path).stem
@@ -506,7 +527,7 @@ def check_versions(tree):
 
 CHECKS = [check_layers, check_parts, check_members, check_environment, check_linux, check_names, check_size,
           check_marks, check_dead_files, check_planted, check_versions, check_core_reach, check_engine_folders,
-          check_whole_state, check_portable]
+          check_whole_state, check_portable, check_guest]
 
 
 def main(arguments):

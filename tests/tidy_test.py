@@ -53,13 +53,23 @@ class TidyTest(unittest.TestCase):
         def tree(folder, name, text):
             return {f"{folder}/meson.build": f"files('{name}')\n", f"{folder}/{name}": text}
 
-        for call in ("e.with_core(f);", "e.with_open_core(f);", "e.unlocked_core();", "r->engine();", "core& c;"):
+        for call in ("e.with_core(f);", "e.with_open_core(f);", "e.unlocked_core();", "driver_of(r);", "core& c;"):
             self.finds("health/watch.cpp", 1, "reaches the core", tree("health", "watch.cpp", call + "\n"))
         self.assertEqual(self.check(tree("recovery", "open_replica.cpp", "core& c;\n")), [])
         for folder, header, rule in [("health", "replica/runtime/driver.hpp", "the engine's own"),
                                      ("node", "replica/member/engine_port.hpp", "not for applications")]:
             planted = {header: "#pragma once\n", **tree(folder, "watch.cpp", f'#include "{header}"\n')}
             self.finds(f"{folder}/watch.cpp", 1, rule, planted)
+
+    def test_the_library_respects_the_signals_locale_and_flags_of_its_program(self):
+        for code, rule in [(" std::thread(work).join();", "start_thread"), (" std::jthread a([] {});", "start_thread"),
+                           ("net::thread_pool aside{1};", "with_signals_blocked"), ("std::strtod(a, b);", "locale"),
+                           ("std::snprintf(a, 1, b);", "locale")]:
+            self.finds("crdt/set.cpp", 2, rule, self.set_with(code + "\n"))
+        self.assertEqual(self.check(self.set_with("std::thread idle; c_locale plain; std::strtod(a, b);\n")), [])
+        planted = {"include/weft/weft.hpp": '#include "base/bytes.hpp"\n', "base/bytes.hpp": "void f() { throw 1; }\n",
+                   "tests/install/app.cpp": "#include <weft/weft.hpp>\n"}
+        self.assertIn("base/bytes.hpp:1: throw: programs without exceptions include this header", self.check(planted))
 
     def test_only_tests_unpack_a_whole_state(self):
         def tree(folder, text):

@@ -2,10 +2,11 @@
 
 #include "topology/link_graph.hpp"
 
+#include <fmt/printf.h>
+
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <cstdio>
 #include <map>
 #include <numbers>
 
@@ -110,13 +111,6 @@ std::string escaped(std::string_view text) {
     return out;
 }
 
-template <class... Parts>
-std::string printed(const char* format, Parts... parts) {
-    std::array<char, 256> out{};
-    int size = std::snprintf(out.data(), out.size(), format, parts...);
-    return {out.data(), static_cast<std::size_t>(std::clamp(size, 0, 255))};
-}
-
 using colour = std::array<double, 3>;
 constexpr std::array<colour, 4> early_to_late{
     {{13, 8, 135}, {156, 23, 158}, {237, 121, 83}, {253, 202, 38}}};
@@ -129,8 +123,8 @@ std::string colour_at(double part) { // 0 early, 1 late
         out[i] = std::lerp(early_to_late[below][i], early_to_late[below + 1][i],
                            at - static_cast<double>(below));
     }
-    return printed("#%02x%02x%02x", static_cast<unsigned>(out[0]), static_cast<unsigned>(out[1]),
-                   static_cast<unsigned>(out[2]));
+    return fmt::sprintf("#%02x%02x%02x", static_cast<unsigned>(out[0]),
+                        static_cast<unsigned>(out[1]), static_cast<unsigned>(out[2]));
 }
 
 // How many of the members have the change, over time.
@@ -140,19 +134,20 @@ std::string curve_of(const picture_colours& colours, double latest) {
                  [](double at) { return at >= 0; });
     std::sort(times.begin(), times.end());
     constexpr double left = 60, right = 760, top = 890, bottom = 1030;
-    std::string line = printed("M%.1f %.1f", left, bottom);
+    std::string line = fmt::sprintf("M%.1f %.1f", left, bottom);
     for (std::size_t i = 0; i < times.size(); ++i) {
         double share = static_cast<double>(i + 1) / static_cast<double>(colours.arrivals.size());
-        line += printed("H%.1fV%.1f", left + (right - left) * (latest == 0 ? 0 : times[i] / latest),
-                        bottom - (bottom - top) * share);
+        line += fmt::sprintf("H%.1fV%.1f",
+                             left + (right - left) * (latest == 0 ? 0 : times[i] / latest),
+                             bottom - (bottom - top) * share);
     }
-    return printed("<path d=\"M%.0f %.0fV%.0fH%.0f\" fill=\"none\" stroke=\"#445\"/>\n", left, top,
-                   bottom, right) +
+    return fmt::sprintf("<path d=\"M%.0f %.0fV%.0fH%.0f\" fill=\"none\" stroke=\"#445\"/>\n", left,
+                        top, bottom, right) +
            "<path d=\"" + line + "\" fill=\"none\" stroke=\"#9c179e\" stroke-width=\"2\"/>\n" +
            "<text x=\"54\" y=\"896\" text-anchor=\"end\">100 %</text>\n"
            "<text x=\"54\" y=\"1034\" text-anchor=\"end\">0</text>\n"
            "<text x=\"760\" y=\"1050\" text-anchor=\"end\">" +
-           printed("%.4g ", latest) + escaped(colours.unit) +
+           fmt::sprintf("%.4g ", latest) + escaped(colours.unit) +
            "</text>\n<text x=\"60\" y=\"1050\">members that have the change</text>\n";
 }
 
@@ -180,21 +175,22 @@ std::string picture_of(const std::vector<member>& members, const link_plan& plan
     for (double arrival : colours.arrivals) latest = std::max(latest, arrival);
 
     int height = colours.curve ? 1070 : 860;
-    std::string out = printed("<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 800 %d\" "
-                              "font-family=\"sans-serif\" font-size=\"13\">\n"
-                              "<rect width=\"800\" height=\"%d\" fill=\"#fff\"/>\n",
-                              height, height) +
-                      "<text x=\"20\" y=\"30\" font-size=\"18\">" + escaped(title) + "</text>\n";
+    std::string out =
+        fmt::sprintf("<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 800 %d\" "
+                     "font-family=\"sans-serif\" font-size=\"13\">\n"
+                     "<rect width=\"800\" height=\"%d\" fill=\"#fff\"/>\n",
+                     height, height) +
+        "<text x=\"20\" y=\"30\" font-size=\"18\">" + escaped(title) + "</text>\n";
     double crowded = std::sqrt(static_cast<double>(std::max<std::size_t>(plan.links().size(), 1)));
-    out += printed("<g stroke=\"#445\" stroke-width=\"%.2f\" stroke-opacity=\"%.2f\">\n",
-                   std::clamp(12 / crowded, 0.4, 1.5), std::clamp(6 / crowded, 0.15, 0.6));
+    out += fmt::sprintf("<g stroke=\"#445\" stroke-width=\"%.2f\" stroke-opacity=\"%.2f\">\n",
+                        std::clamp(12 / crowded, 0.4, 1.5), std::clamp(6 / crowded, 0.15, 0.6));
     for (const planned_link& link : plan.links()) {
         auto dialer = by_name.find(link.dialer);
         auto acceptor = by_name.find(link.acceptor);
         if (dialer == by_name.end() || acceptor == by_name.end()) continue;
         point from = places[dialer->second];
         point to = places[acceptor->second];
-        out += printed("<path d=\"M%.1f %.1fL%.1f %.1f\"/>\n", from.x, from.y, to.x, to.y);
+        out += fmt::sprintf("<path d=\"M%.1f %.1fL%.1f %.1f\"/>\n", from.x, from.y, to.x, to.y);
     }
     out += "</g>\n";
     double radius = std::clamp(110 / std::sqrt(static_cast<double>(members.size() + 1)), 2.0, 14.0);
@@ -204,43 +200,46 @@ std::string picture_of(const std::vector<member>& members, const link_plan& plan
         std::string fill = arrival < 0 ? "#bbb" : colour_at(latest == 0 ? 0 : arrival / latest);
         std::string name = escaped(members[i].name);
         std::string paint = members[i].partial
-                                ? printed("fill=\"#fff\" stroke=\"%s\" stroke-width=\"%.1f\"",
-                                          fill.c_str(), radius / 2)
-                                : printed("fill=\"%s\"", fill.c_str());
-        out += printed("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.1f\" %s><title>", places[i].x,
-                       places[i].y, members[i].partial ? radius * 0.75 : radius, paint.c_str());
+                                ? fmt::sprintf("fill=\"#fff\" stroke=\"%s\" stroke-width=\"%.1f\"",
+                                               fill.c_str(), radius / 2)
+                                : fmt::sprintf("fill=\"%s\"", fill.c_str());
         out +=
-            name + (members[i].partial ? ", partial" : "") +
-            (arrival < 0 ? ": not reached" : printed(": %.4g ", arrival) + escaped(colours.unit)) +
-            "</title></circle>\n";
+            fmt::sprintf("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.1f\" %s><title>", places[i].x,
+                         places[i].y, members[i].partial ? radius * 0.75 : radius, paint.c_str());
+        out += name + (members[i].partial ? ", partial" : "") +
+               (arrival < 0 ? ": not reached"
+                            : fmt::sprintf(": %.4g ", arrival) + escaped(colours.unit)) +
+               "</title></circle>\n";
         if (!labelled) continue;
-        out += printed("<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"middle\" stroke=\"#fff\" "
-                       "stroke-width=\"3\" paint-order=\"stroke\">",
-                       places[i].x, places[i].y + radius + 14);
+        out += fmt::sprintf("<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"middle\" stroke=\"#fff\" "
+                            "stroke-width=\"3\" paint-order=\"stroke\">",
+                            places[i].x, places[i].y + radius + 14);
         out += name + "</text>\n";
     }
     for (const region_label& region : regions) {
-        out += printed("<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"middle\" font-weight=\"bold\">",
-                       region.at.x, region.at.y);
+        out +=
+            fmt::sprintf("<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"middle\" font-weight=\"bold\">",
+                         region.at.x, region.at.y);
         out += escaped(region.name) + "</text>\n";
     }
     if (std::any_of(members.begin(), members.end(), [](const member& m) { return m.partial; }))
         out += "<text x=\"780\" y=\"54\" text-anchor=\"end\">rings are partial members</text>\n";
     constexpr int steps = 20;
     for (int i = 0; i < steps; ++i) {
-        out += printed("<rect x=\"%d\" y=\"44\" width=\"10\" height=\"10\" fill=\"%s\"/>\n",
-                       40 + 10 * i, colour_at(static_cast<double>(i) / (steps - 1)).c_str());
+        out += fmt::sprintf("<rect x=\"%d\" y=\"44\" width=\"10\" height=\"10\" fill=\"%s\"/>\n",
+                            40 + 10 * i, colour_at(static_cast<double>(i) / (steps - 1)).c_str());
     }
     out += "<text x=\"20\" y=\"54\">0</text>\n<text x=\"250\" y=\"54\">" +
-           printed("%.4g ", latest) + escaped(colours.unit) + " until a change is there</text>\n" +
-           (colours.curve ? curve_of(colours, latest) : "") + "</svg>\n";
+           fmt::sprintf("%.4g ", latest) + escaped(colours.unit) +
+           " until a change is there</text>\n" + (colours.curve ? curve_of(colours, latest) : "") +
+           "</svg>\n";
     return out;
 }
 
 std::string picture_over_time(const std::vector<member>& members,
                               const std::vector<time_chart>& charts, double seconds) {
     constexpr std::array paints{"#1f5fa8", "#d9731a", "#2a8c4a", "#b03060", "#6a4fb3", "#777777"};
-    std::string out = printed(
+    std::string out = fmt::sprintf(
         R"(<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 800 %zu" font-family="sans-serif" )"
         R"(font-size="13"><rect width="100%%" height="100%%" fill="white"/>)",
         250 * charts.size());
@@ -252,7 +251,8 @@ std::string picture_over_time(const std::vector<member>& members,
         paint_of.push_back(paints.at(place % paints.size()));
         if (place < groups.size()) continue;
         groups.push_back(group);
-        out += printed(R"(<text x="690" y="%zu" fill="%s">)", 50 + (18 * place), paint_of.back()) +
+        out += fmt::sprintf(R"(<text x="690" y="%zu" fill="%s">)", 50 + (18 * place),
+                            paint_of.back()) +
                escaped(group) + "</text>\n";
     }
     int base = 220;
@@ -263,25 +263,25 @@ std::string picture_over_time(const std::vector<member>& members,
         }
         double unit = std::pow(10, std::floor(std::log10(top)));
         top = std::ceil(top / unit) * unit;
-        out += printed(R"(<text x="70" y="%d" font-weight="bold">)", base - 195) +
+        out += fmt::sprintf(R"(<text x="70" y="%d" font-weight="bold">)", base - 195) +
                escaped(chart.title) + "</text>\n";
         for (int tick = 0; tick <= 4; ++tick) {
             int y = base - (45 * tick);
-            out += printed(
+            out += fmt::sprintf(
                 R"(<path d="M70 %dh600" stroke="#ddd"/><text x="62" y="%d" text-anchor="end">%g</text>)",
                 y, y + 4, top * tick / 4);
-            out += printed(R"(<text x="%d" y="%d" text-anchor="middle">%g s</text>)",
-                           70 + (150 * tick), base + 18, seconds * tick / 4) +
+            out += fmt::sprintf(R"(<text x="%d" y="%d" text-anchor="middle">%g s</text>)",
+                                70 + (150 * tick), base + 18, seconds * tick / 4) +
                    "\n";
         }
         for (std::size_t who = 0; who < chart.series.size(); ++who) {
-            out +=
-                printed(R"(<polyline fill="none" stroke="%s" stroke-opacity="0.75" points="70,%d)",
-                        paint_of.at(who), base);
+            out += fmt::sprintf(
+                R"(<polyline fill="none" stroke="%s" stroke-opacity="0.75" points="70,%d)",
+                paint_of.at(who), base);
             double x = 70;
             for (double one : chart.series[who]) {
                 x += 600.0 / static_cast<double>(chart.series[who].size());
-                out += printed(" %.0f,%.1f", x, base - (180 * one / top));
+                out += fmt::sprintf(" %.0f,%.1f", x, base - (180 * one / top));
             }
             out += "\"><title>" + escaped(members[who].name) + "</title></polyline>\n";
         }

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/descriptors.hpp"
 #include "base/system/machine.hpp"
+#include "base/system/threads.hpp"
 #include "base/unreadable_block.hpp"
 #include "clock/boot_clock.hpp"
 #include "clock/system_time.hpp"
@@ -122,7 +123,7 @@ asio_loop::~asio_loop() {
 void asio_loop::start() {
     WEFT_CHECK(!state_->thread.joinable());
     state_->started = true;
-    state_->thread = std::thread([this] { run(); });
+    state_->thread = start_thread([this] { run(); });
 }
 
 void asio_loop::run() { state_->threads.run(); }

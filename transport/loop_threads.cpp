@@ -1,5 +1,7 @@
 #include "transport/loop_threads.hpp"
 
+#include "base/system/threads.hpp"
+
 #include <chrono>
 #include <system_error>
 #include <utility>
@@ -63,7 +65,7 @@ void loop_threads::call_between_tasks() {
     if (caller_.load() != nobody || waiting_.empty() || stopped_) return;
     if (!second_.joinable()) {
         try {
-            second_ = std::thread([this] { work(wait_for_duty()); });
+            second_ = start_thread([this] { work(wait_for_duty()); });
         } catch (const std::system_error&) {
             second_ = {}; // no thread is left: the loop waits for its calls
         }

@@ -2,6 +2,7 @@
 
 #include "base/descriptors.hpp"
 #include "base/limits.hpp"
+#include "base/system/threads.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -32,7 +33,7 @@ void look_up_later(const std::string& host, std::uint16_t port, bool to_listen, 
                                     true});
     }
     try {
-        std::thread([=] {
+        start_thread([=] {
             auto found = look_up(host, port, to_listen);
             --lookups;
             done(found);

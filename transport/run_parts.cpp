@@ -27,7 +27,7 @@ std::vector<shared_bytes> encode_in_parts(const runs_message& what) {
         return capnp::Data::Reader(reinterpret_cast<const capnp::byte*>(run.view.data()),
                                    run.view.size());
     };
-    static const shared_bytes zeros(bytes(word_bytes, std::byte{0}));
+    static const auto& zeros = *new shared_bytes(bytes(word_bytes, std::byte{0}));
     std::vector<std::size_t> in_place; // each is a segment of its own, behind the first one
     std::size_t words = fixed_words;
     for (std::size_t i = 0; i < what.runs.size(); ++i) {

@@ -89,9 +89,7 @@ result<std::string> content_of(const std::string& name) {
 result<std::string> read_secret(const std::string& name) {
     auto text = content_of(name);
     if (!text) return text;
-    auto blank = [](char c) { return std::isspace(static_cast<unsigned char>(c)) != 0; };
-    while (!text->empty() && blank(text->back())) text->pop_back();
-    while (!text->empty() && blank(text->front())) text->erase(0, 1);
+    *text = trimmed(*text, " \t\r\n\v\f");
     if (text->find("-----BEGIN") != text->npos)
         return wrong_file(name, "it holds certificates or keys, and no secret: --tls-cert, "
                                 "--tls-key and --tls-ca take those");

@@ -98,7 +98,7 @@ sequence_store::body::~body() = default;
 void sequence_store::body::destroy() noexcept { delete this; }
 
 const sequence_store::body& sequence_store::nothing() {
-    static const body empty;
+    static const auto& empty = *new body();
     return empty;
 }
 

@@ -482,8 +482,11 @@ weft_code weft_watch_tree(weft_replica* replica, const char* prefix, weft_shape*
 weft_code weft_log(weft_queue** out);
 // weft_wait without waiting: the queue gives one event, or the error.
 weft_code weft_when(weft_change* change, const char* ack, int64_t timeout_ms, weft_queue** out);
+// A queue without events. If the replica stops because its disk has failed, the queue ends with the cause,
+// as its other queues do. Otherwise it ends with WEFT_CLOSED. Close a failed replica, and open it again.
+weft_code weft_when_failed(weft_replica* replica, weft_queue** out);
 // Takes the next event. If none comes in time, it gives WEFT_OK and null. An error ends the queue:
-// WEFT_CLOSED, WEFT_NOT_HELD, or WEFT_OVER_BUDGET after more than 16 MiB of events have waited.
+// WEFT_CLOSED, WEFT_IO_FAILED, WEFT_NOT_HELD, or WEFT_OVER_BUDGET if more than 16 MiB of events wait.
 weft_code weft_next(weft_queue* queue, int64_t timeout_ms, const weft_value** out);
 // A descriptor that is readable while weft_next would not wait. Only poll it; it closes with the queue. That
 // of weft_live or weft_watch_tree is also readable after a change that may turn out not to matter.

@@ -1,4 +1,7 @@
 #pragma once
+#if __cplusplus < 202002L
+#error "weft needs C++20 or later: compile with -std=c++20"
+#else
 
 // All of weft that an application uses: replicas with everything around them, and the replicated types as
 // plain values.
@@ -39,3 +42,4 @@
 #include "replica/api/verification.hpp"
 #include "replica/undo/undo_stack.hpp"
 // IWYU pragma: end_exports
+#endif

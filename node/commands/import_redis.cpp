@@ -148,6 +148,9 @@ private:
 } // namespace
 
 int import_from_redis(const import_command& args) {
+    if (!args.encoding.empty())
+        return complain({errc::invalid_argument,
+                         "--encoding is for files: the bytes of a Redis are imported as they are"});
     auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     auto from = redis_link::open(args.file);

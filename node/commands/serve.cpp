@@ -1,7 +1,6 @@
 #include "server/serve.hpp"
 
 #include "base/system/process.hpp"
-#include "base/unreadable_block.hpp"
 #include "node/address_limit.hpp"
 #include "node/commands.hpp"
 #include "node/live_config.hpp"
@@ -74,13 +73,8 @@ int run(const serve_command& args) {
     service_state::hide_from_children();
     const service_state& service = service_state::of_process();
     event_log log(args.log);
-    std::atomic<bool> needs_rebuild{false};
-    auto print_event = [&](const log_event& event) {
-        log(event);
-        if (event.what == "replica.stopped" && event.text.ends_with(unreadable_block::remedy) &&
-            !needs_rebuild.exchange(true))
-            signal_own_stop();
-    };
+    std::atomic<bool> has_failed{false};
+    auto print_event = [&](const log_event& event) { log(event); };
 
     if (auto good = check_directory(args.dir); !good) return refuse(good.error());
     auto completed = completed_options(args.dir, args.options);
@@ -112,6 +106,10 @@ int run(const serve_command& args) {
                      "dynamically linked weft"});
     }
     options.is_dedicated = true;
+    options.on_failure = [&](const error&) {
+        has_failed = true;
+        signal_own_stop();
+    };
     options.transports["exec"] = over_programs();
     auto opened = open_replica(args.dir, options, print_event);
     if (!opened) return refuse(opened.error());
@@ -153,7 +151,7 @@ int run(const serve_command& args) {
         log({changed ? severity::info : severity::warning, "config.reloaded", text});
         service.notify("READY=1");
     });
-    if (needs_rebuild) { // a failure, so that the service manager starts the node again
+    if (has_failed) { // the exit status is a failure, so that the service manager starts the node again
         service.notify("STOPPING=1");
         std::this_thread::sleep_for(std::chrono::seconds(2)); // clients still get the reason
         server->finish();

@@ -2,6 +2,7 @@
 #include "node/commands.hpp"
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <fmt/format.h>
 

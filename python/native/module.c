@@ -644,6 +644,12 @@ FUNCTION(when, "hti") {
     return new_handle(code, out, free_queue);
 }
 
+FUNCTION(when_failed, "h") {
+    weft_queue* out = NULL;
+    weft_code code = SHORT(weft_when_failed(a->handle, &out));
+    return new_handle(code, out, free_queue);
+}
+
 FUNCTION(next, "hi") {
     const weft_value* out = NULL;
     weft_code code = SHORT(weft_next(a->handle, 0, &out));
@@ -683,6 +689,7 @@ static PyMethodDef functions[] = {
     LISTED(ask),
     LISTED(watch),
     LISTED(when),
+    LISTED(when_failed),
     LISTED(next),
     LISTED(descriptor),
     LISTED(shape),

@@ -2,11 +2,12 @@
 import logging
 import os
 import threading
+from collections.abc import Callable
 from contextlib import suppress
 from datetime import datetime, timezone
 
 from . import _native
-from ._errors import Error, in_pythons_words
+from ._errors import Closed, Error, in_pythons_words
 from ._system import call_after_fork, wait_until_readable
 
 LEVELS = {"debug": logging.DEBUG, "info": logging.INFO, "warning": logging.WARNING, "error": logging.ERROR}
@@ -59,6 +60,24 @@ class _Forwarder:
 
 _forwarders: list[_Forwarder] = []  # the last one gets the events of new replicas
 call_after_fork(_forwarders.clear)
+
+
+def call_on_failure(replica: object, function: Callable[[Error], object]) -> None:
+    """Starts a thread that calls `function` if the replica fails. It ends with the replica."""
+    queue = _native.when_failed(replica)
+
+    def wait() -> None:
+        try:
+            while True:
+                wait_until_readable(_native.descriptor(queue))
+                _native.next(queue, 0)
+        except Closed:
+            return
+        except Error as why:
+            cause = why
+        function(cause)
+
+    threading.Thread(target=wait, name="weft failure", daemon=True).start()
 
 
 def begin(directory: str, has_level: bool) -> str:

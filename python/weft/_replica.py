@@ -4,7 +4,7 @@ import json
 import os
 import sys
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from datetime import timedelta
 from typing import Any
@@ -146,9 +146,11 @@ class Replica(Area):
 
     def close(self) -> None:
         """Saves all writes, gives linked members a moment to get them, and frees the directory."""
-        with suppress(Closed):  # after a fork it is the parent's
-            interruptible(lambda: _native.close(self._store.handle))
-        _events.end(self._directory)
+        try:
+            with suppress(Closed):  # after a fork it is the parent's
+                interruptible(lambda: _native.close(self._store.handle))
+        finally:
+            _events.end(self._directory)
 
     def __enter__(self) -> "Replica":
         return self
@@ -161,13 +163,15 @@ class Replica(Area):
 
 
 def open(directory: str | os.PathLike[str], *, ack: str | None = None, timeout: float | None = 30,
-         lock_wait: float | None = 0, resolvers: Iterable[Resolver[Any]] = (), **options: Any) -> Replica:
+         lock_wait: float | None = 0, resolvers: Iterable[Resolver[Any]] = (),
+         on_failure: Callable[[Error], object] | None = None, **options: Any) -> Replica:
     """Opens or makes the replica in a directory.
 
     Each write waits for `ack`, for at most `timeout` seconds: "memory", "disk", "replicated=K" or "majority".
     The default is "disk", or "memory" if the option `sync` puts syncs off.
     While another process has the directory, this waits for up to `lock_wait` seconds, and then raises Locked.
     `resolvers` are the functions that conflict rules may name (docs/resolvers.md).
+    If the disk fails, the replica stops, and each call raises the cause. A thread then calls `on_failure` with it.
     `options` are those of a node's configuration file (docs/commands.md), such as `name`, `listen`, `join` and
     `secret`, which names a file. `dir_key` encrypts the directory: it names a key file, or is the key as bytes."""
     ack = checked_ack(("disk" if options.get("sync") in (None, "commit") else "memory") if ack is None else ack)
@@ -187,6 +191,8 @@ def open(directory: str | os.PathLike[str], *, ack: str | None = None, timeout: 
     while True:
         try:
             handle = interruptible(lambda: _native.open(path, text, key, functions))
+            if on_failure is not None:
+                _events.call_on_failure(handle, on_failure)
             return Replica(Store(handle, "", ack, timeout), os.fsdecode(path))
         except Locked as why:
             if time.monotonic() >= end:

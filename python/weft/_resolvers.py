@@ -1,5 +1,7 @@
 """Functions that decide conflicts (docs/resolvers.md)."""
+import contextvars
 import dataclasses
+import decimal
 import json
 import os
 from collections.abc import Callable, Iterable
@@ -60,7 +62,7 @@ class Resolver(Generic[T]):
         self._field = _as_whole(field_for(kind, f"resolver {name!r}"))
         records = Records()
         holder = {"resolver": [{"name": "value", "type": self._field.shape(records)}]}
-        self._native = name, _native.shape(json.dumps(holder | dict(records.values()))), self._answer
+        self._shape = _native.shape(json.dumps(holder | dict(records.values())))
 
     def __call__(self, siblings: list[Written[T]]) -> T | Written[T] | None:
         """Calls the function."""
@@ -113,10 +115,21 @@ def check_resolver(checked: Resolver[T], siblings: Iterable[Written[T]]) -> None
     _native.check_resolver(for_native([checked]), given)
 
 
+def _in_this_context(function: Callable[..., T]) -> Callable[..., T]:
+    """Each call gets a copy of the context variables as they are now, so that all threads compute alike."""
+    context, arithmetic = contextvars.copy_context(), decimal.getcontext().copy()
+
+    def call(*arguments: Any) -> T:
+        decimal.setcontext(arithmetic.copy())  # it can be changed in place, so copies of `context` would share it
+        return function(*arguments)
+
+    return lambda *arguments: context.copy().run(call, *arguments)
+
+
 def for_native(resolvers: Iterable[Resolver[Any]]) -> tuple[tuple[str, object, object], ...]:
     out = []
     for one in resolvers:
         if not isinstance(one, Resolver):
             raise TypeError(f"{one!r:.80} is no resolver: decorate the function with @weft.resolver(name, type)")
-        out.append(one._native)
+        out.append((one.name, one._shape, _in_this_context(one._answer)))
     return tuple(out)

@@ -516,7 +516,7 @@ bool is_configured(engine_port& member, const std::string& place) {
         auto store = url.empty() ? nullptr : member.archive().open(url, how).value_or(nullptr);
         return store && store->place() == place;
     };
-    const replica_options& options = member.options();
+    const engine_options& options = member.options();
     return leads_there(options.archive.url, options.archive.store) ||
            (options.backups.every_ms != 0 &&
             leads_there(options.backups.url, options.backups.store));

@@ -38,7 +38,7 @@ result<void> check_backup(engine_port& engine, const backup_options& options,
 }
 
 // The options that the replica has for that URL, unless others are given.
-store_options store_options_at(const replica_options& own, const std::string& url,
+store_options store_options_at(const engine_options& own, const std::string& url,
                                const store_options& given) {
     if (given != store_options()) return given;
     const std::string whole = without_last_separators(whole_url(url));

@@ -65,7 +65,7 @@ private:
     };
     using step = void (regular_backups::*)(engine_port&);
 
-    static backup_schedule plan_of(const replica_options& options) {
+    static backup_schedule plan_of(const engine_options& options) {
         backup_schedule out = options.backups;
         if (out.url.empty()) {
             out.url = options.archive.url;

@@ -134,7 +134,7 @@ private:
 } // namespace
 
 void guard_empty_start(const std::shared_ptr<engine_port>& member) {
-    const replica_options& options = member->options();
+    const engine_options& options = member->options();
     const bool archives = !options.archive.url.empty();
     if (options.new_cluster || (!archives && options.backups.every_ms == 0)) return;
     const std::string& url = archives ? options.archive.url : options.backups.url;

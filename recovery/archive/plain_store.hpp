@@ -1,13 +1,13 @@
 #pragma once
 #include "base/result.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <string>
 
 namespace weft {
 
 // A member with an encrypted directory copies its data to a store without a key only if it is told to.
-[[nodiscard]] inline result<void> check_plain_store(const replica_options& member,
+[[nodiscard]] inline result<void> check_plain_store(const engine_options& member,
                                                     const std::string& place,
                                                     const store_options& store) {
     if (member.dir_key_name.empty() || store.plain || !store.key_file.empty() || store.key.given())

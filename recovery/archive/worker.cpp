@@ -1,5 +1,6 @@
 #include "recovery/archive/worker.hpp"
 
+#include "base/system/threads.hpp"
 #include "base/thread_safety.hpp"
 #include "base/unreadable_block.hpp"
 
@@ -58,7 +59,7 @@ public:
     void run(std::function<void()> job, std::function<void()> done) override {
         mutex_lock hold(queue_->mutex);
         queue_->tasks.push_back({std::move(job), std::move(done)});
-        if (!std::exchange(begun_, true)) std::thread(work, queue_).detach();
+        if (!std::exchange(begun_, true)) start_thread([queue = queue_] { work(queue); }).detach();
         queue_->changed.notify_one();
     }
 

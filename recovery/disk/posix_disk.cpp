@@ -6,6 +6,7 @@
 #include "base/system/files.hpp"
 #include "base/system/paths.hpp"
 #include "base/system/process.hpp"
+#include "base/system/threads.hpp"
 
 #include <algorithm>
 #include <condition_variable>
@@ -70,7 +71,7 @@ public:
             std::lock_guard hold(mutex_);
             if (stopping_) return; // nobody could be answered
             jobs_.push_back(std::move(what));
-            if (!thread_.joinable()) thread_ = std::thread([this] { work(); });
+            if (!thread_.joinable()) thread_ = start_thread([this] { work(); });
         }
         changed_.notify_one(); // without the mutex, or the thread would wake only to wait for it
     }

@@ -72,7 +72,7 @@ std::optional<std::string> why_out_of_order(const set_aside& all, const old_chan
 
 } // namespace
 
-rejoin_replay::rejoin_replay(const replica_options& options, const own_ids& ids, history& history,
+rejoin_replay::rejoin_replay(const engine_options& options, const own_ids& ids, history& history,
                              local_changes& changes)
     : options_(options), ids_(ids), history_(history), changes_(changes) {}
 

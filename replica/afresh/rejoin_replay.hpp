@@ -4,7 +4,7 @@
 #include "replica/history/history.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 #include "replica/types/reset.hpp"
 
 #include <map>
@@ -25,7 +25,7 @@ namespace weft {
 // member that is away still wins. Otherwise the `arbiter` reports each such write that loses.
 class rejoin_replay {
 public:
-    rejoin_replay(const replica_options& options, const own_ids& ids, history& history,
+    rejoin_replay(const engine_options& options, const own_ids& ids, history& history,
                   local_changes& changes);
 
     struct outcome {
@@ -69,7 +69,7 @@ private:
     [[nodiscard]] result<void> edit_again(const attempt& at, std::size_t index, operation& again);
     [[nodiscard]] edits_again edits_at(const attempt& at, const std::string& where);
 
-    const replica_options& options_;
+    const engine_options& options_;
     const own_ids& ids_;
     history& history_;
     local_changes& changes_;

@@ -190,13 +190,13 @@ result<void> replica::release(std::string_view area, std::int64_t timeout_ms) {
 
 // The area may have no channels now.
 void once_linked(replica& area, std::function<void(replica&)> then) {
-    driver& engine = area.engine();
+    driver& engine = driver_of(area);
     std::shared_ptr<driver> common = common_driver_of(engine);
     if (engine.is_common() || engine.closed() || !common || common->closed()) return then(area);
     common->run().post(
         [view = area_set::view_of(engine.shared_from_this()), then = std::move(then)] {
-            if (view->engine().closed()) return then(*view);
-            ties_of(view->engine()).all->links().when_linked(view->area_name(), [view, then] {
+            if (driver_of(*view).closed()) return then(*view);
+            ties_of(driver_of(*view)).all->links().when_linked(view->area_name(), [view, then] {
                 then(*view);
             });
         });
@@ -253,7 +253,7 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
                 return fail(possible.error());
         }
         if (is_device && !written.empty()) {
-            if (auto takes = written.front()->of->engine().takes_writes(); !takes)
+            if (auto takes = driver_of(*written.front()->of).takes_writes(); !takes)
                 return fail(takes.error());
         }
         if (written.empty()) written.push_back(&parts.front());
@@ -288,7 +288,7 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
     std::function<result<commit>(std::size_t)> lock_from = [&](std::size_t at) -> result<commit> {
         if (at == parts.size()) return commit_all();
         change_part& part = parts[at];
-        driver& engine = part.of->engine();
+        driver& engine = driver_of(*part.of);
         return engine.with_core([&](core& c) -> result<commit> {
             if (auto takes = engine.takes_writes(); !takes && !lacks_grant(takes))
                 return fail(takes.error());

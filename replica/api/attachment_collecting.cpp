@@ -111,7 +111,7 @@ result<void> write_collecting(core& open, std::span<const catalogue_write> write
 result<collect_report> collect_attachments(const replica& area, const collect_options& how) {
     auto kept = weak_replica(area).lock();
     if (!kept) return fail(kept.error());
-    driver& engine = (*kept)->engine();
+    driver& engine = driver_of(**kept);
     if (engine.closed()) return fail(engine.why_closed());
     std::shared_ptr<driver> member = common_driver_of(engine);
     if (!member || holds_an_area_lock(*member))

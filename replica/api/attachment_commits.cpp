@@ -40,7 +40,7 @@ struct upload_wait : std::enable_shared_from_this<upload_wait> {
     [[nodiscard]] std::uint64_t given_so_far() const {
         const auto status = find_attachment(*area, what.sha256);
         if (!status) return given_bytes;
-        return local_member_of(area->engine())
+        return local_member_of(driver_of(*area))
             .attachments()
             .giver()
             .given_to_full_members(status->kept_by);
@@ -69,7 +69,7 @@ void when_kept(const replica& area, const attachment& what, ack_level level,
                std::int64_t timeout_ms, std::function<void(result<void>)> done) {
     const auto kept = weak_replica(area).lock();
     if (!kept) return done(fail(kept.error()));
-    (*kept)->engine().post_while_open(std::move(done), [of = *kept, what, level, timeout_ms](
+    driver_of(**kept).post_while_open(std::move(done), [of = *kept, what, level, timeout_ms](
                                                            const auto& engine, const auto& answer) {
         const std::shared_ptr<driver> member = common_driver_of(*engine);
         if (!member) return answer(fail(engine->why_closed()));

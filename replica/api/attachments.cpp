@@ -22,23 +22,23 @@ namespace {
 // The replica of an area, which stays in memory while the result lives.
 result<std::shared_ptr<replica>> kept_area(const replica& area) {
     auto out = weak_replica(area).lock();
-    if (out && (*out)->engine().closed()) return fail((*out)->engine().why_closed());
+    if (out && driver_of(**out).closed()) return fail(driver_of(**out).why_closed());
     return out;
 }
 
 // Runs `use` on the loop, with the member's keeper and `done`.
 template <class Outcome, class Use>
 void post_to_keeper(replica& area, std::function<void(result<Outcome>)> done, Use use) {
-    area.engine().post_while_open(std::move(done),
-                                  [use = std::move(use)](const auto& self, const auto& answer) {
-                                      use(local_member_of(*self).attachments(), answer);
-                                  });
+    driver_of(area).post_while_open(std::move(done),
+                                    [use = std::move(use)](const auto& self, const auto& answer) {
+                                        use(local_member_of(*self).attachments(), answer);
+                                    });
 }
 
 // The same, waited for. `use` returns the outcome.
 template <class Outcome, class Use>
 result<Outcome> ask_area_set(replica& area, Use use) {
-    std::shared_ptr<driver> member = common_driver_of(area.engine());
+    std::shared_ptr<driver> member = common_driver_of(driver_of(area));
     if (!member) return fail(errc::closed, "the replica is closed");
     if (holds_an_area_lock(*member))
         return fail(errc::nested_transaction,
@@ -48,7 +48,7 @@ result<Outcome> ask_area_set(replica& area, Use use) {
 
 template <class Outcome, class Start>
 result<Outcome> wait_on(replica& area, Start start) {
-    return blocking_call<Outcome>(area.engine(), start);
+    return blocking_call<Outcome>(driver_of(area), start);
 }
 
 result<untyped_handle> handle_of_place(const object_scope& in, const attachment_place& where) {
@@ -125,7 +125,7 @@ result<attachment_entry> listed_entry(replica& area, const attachment& what) {
 
 // Inside of a transaction of that area.
 result<void> write_entry(replica& area, const std::vector<catalogue_write>& writes) {
-    core& open = area.engine().unlocked_core();
+    core& open = driver_of(area).unlocked_core();
     result<void> done;
     for (const catalogue_write& one : writes) {
         if (done) done = open.data.changes.write_reserved(attachments_key, one);
@@ -150,7 +150,7 @@ result<void> write_reference(transaction& t, const attachment_place& where,
 // On a device, the notes of members may be among the changes that a restored cluster has lost. On the loop.
 result<void> check_notes_hold(replica& area, const attachment& what,
                               const std::shared_ptr<attachment_keeper::file_proof>& proof) {
-    std::shared_ptr<driver> member = common_driver_of(area.engine());
+    std::shared_ptr<driver> member = common_driver_of(driver_of(area));
     if (!member || !member->options().is_device()) return {};
     area_set& all = *ties_of(*member).all;
     auto unknown = [&](const std::string& why) {
@@ -165,7 +165,8 @@ result<void> check_notes_hold(replica& area, const attachment& what,
         if (one.area.empty() || (one.area == area.area_name() && (differs || !may_ask)))
             return unknown(one.why.detail);
     }
-    if (!may_ask || local_member_of(all).attachments().is_shown(area.engine(), what.sha256, proof))
+    if (!may_ask ||
+        local_member_of(all).attachments().is_shown(driver_of(area), what.sha256, proof))
         return {};
     return unknown("no linked member has shown it");
 }
@@ -190,7 +191,7 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
     ~state() {
         if (spooled > 0) drafts.insert(unfinished_part(area->area_name()));
         if (drafts.empty()) return;
-        auto member = common_driver_of(area->engine());
+        auto member = common_driver_of(driver_of(*area));
         if (!member) return;
         member->post_while_open<void>(
             [](const result<void>&) {},
@@ -276,7 +277,7 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
             [self = shared_from_this(), last](attachment_keeper& keeper, const auto& answer) {
                 self->store(keeper, last, [self, &keeper, answer](const result<void>& stored) {
                     // Parts must not appear in an area that is being released.
-                    auto may = stored ? self->area->engine().takes_writes() : stored;
+                    auto may = stored ? driver_of(*self->area).takes_writes() : stored;
                     self->failure =
                         may ? error{errc::closed, "this upload is finished"} : may.error();
                     if (!may || self->drafts.empty()) return answer(may);
@@ -442,7 +443,7 @@ void attachment_reader::next(std::int64_t timeout_ms, std::function<void(result<
                  {static_cast<std::uint32_t>(self->offset % limits::attachment_part_bytes),
                   self->piece_bytes},
                  self->index() == self->checked_index,
-                 self->area->engine().now().after_ms(timeout_ms),
+                 driver_of(*self->area).now().after_ms(timeout_ms),
                  self->hasher,
                  [self, answer](result<bytes> part) { answer(self->take(std::move(part))); }});
         });
@@ -549,7 +550,7 @@ void when_kept(const replica& area, const attachment& what, std::uint32_t member
                 std::to_string(status->kept_by.size()) + " of " + std::to_string(members) +
                 " other full members have its bytes so far. The rest goes on as links allow");
     };
-    (*kept)->engine().post_while_open(std::move(done), [outcome, timeout_ms](const auto& self,
+    driver_of(**kept).post_while_open(std::move(done), [outcome, timeout_ms](const auto& self,
                                                                              const auto& answer) {
         ties_of(*self).all->wait(
             {[outcome] {

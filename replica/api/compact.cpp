@@ -8,7 +8,7 @@
 namespace weft {
 
 void compact(replica& area, std::function<void(result<compaction_report>)> done) {
-    driver& engine = area.engine();
+    driver& engine = driver_of(area);
     const std::shared_ptr<driver> common = engine.closed() ? nullptr : common_driver_of(engine);
     if (!common) return done(fail(engine.why_closed()));
     auto begin = [name = area.area_name()](const auto& member, const auto& answer) {
@@ -21,7 +21,7 @@ void compact(replica& area, std::function<void(result<compaction_report>)> done)
 }
 
 result<compaction_report> compact(replica& area) {
-    return blocking_call<compaction_report>(area.engine(),
+    return blocking_call<compaction_report>(driver_of(area),
                                             [&](const auto& answer) { compact(area, answer); });
 }
 

@@ -3,7 +3,6 @@
 #include "crdt/value_types.hpp"
 
 #include <optional>
-#include <stdexcept>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
@@ -218,7 +217,7 @@ struct field_of {
                       "only single values are converted; give a struct or a container a new field");
         if (std::is_arithmetic_v<T> && std::is_arithmetic_v<Former> &&
             std::is_null_pointer_v<Back> && former_name == name)
-            throw std::invalid_argument(
+            throw_invalid_argument(
                 "old and new numbers cannot be told apart: give the field a new name");
         return with(retyped_field<T, Former, From, Back>(former_name, from, back));
     }

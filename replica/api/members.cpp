@@ -2,6 +2,7 @@
 #include "replica/core.hpp"
 #include "replica/member/area_host.hpp"
 #include "replica/runtime/driver.hpp" // IWYU pragma: keep
+#include "replica/types/engine_options.hpp"
 #include "topology/cost.hpp"
 
 #include <algorithm>
@@ -62,7 +63,7 @@ result<commit> replica::set_topology(const plan_shape& shape) {
     });
 }
 
-result<void> replica_options::check_public(std::string_view url) const {
+result<void> engine_options::check_public(std::string_view url) const {
     if (std::ranges::count(private_schemes, url_scheme(url)) == 0) return {};
     return fail(errc::invalid_argument,
                 std::string(url) +

@@ -35,7 +35,7 @@ result<void> moved_attachments::list(const attachment_entry& file, const std::st
     if (!outcomes_.contains(file.sha256)) uncopied_.emplace(file.sha256, file);
     // The listed keys decide which access tokens reach the file, and a copied reference gives no such right.
     const bool was_attached = std::ranges::count(file.keys, key) > 0;
-    core& open = to_.engine().unlocked_core();
+    core& open = driver_of(to_).unlocked_core();
     result<void> done;
     if (!was_attached)
         done = open.data.changes.write_reserved(
@@ -55,7 +55,7 @@ void moved_attachments::copy() {
 }
 
 result<void> moved_attachments::copy(const attachment_entry& file) {
-    std::shared_ptr<driver> member = common_driver_of(from_.engine());
+    std::shared_ptr<driver> member = common_driver_of(driver_of(from_));
     if (!member) return fail(errc::closed, "the replica is closed");
     const std::string& area = from_.area_name();
     auto done = on_loop_of<void>(*member, [&](area_set& all) -> result<void> {

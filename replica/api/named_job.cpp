@@ -86,7 +86,7 @@ std::vector<std::string> outdated_jobs(const keyspace& state, std::uint64_t now_
 // Inside a transaction.
 result<void> write_named_job(replica& at, const std::string& name, const named_job& what) {
     if (auto good = check_job_name(name); !good) return good;
-    core& open = at.engine().unlocked_core();
+    core& open = driver_of(at).unlocked_core();
     if (!open.common)
         return fail(errc::invalid_argument,
                     "jobs are noted in the common area, not in another one");
@@ -122,15 +122,15 @@ result<commit> note_named_job(replica& at, const std::string& name, const named_
 
 namespace {
 
-job_runners& runners_of(replica& at) { return local_member_of(at.engine()).election().runners(); }
+job_runners& runners_of(replica& at) { return local_member_of(driver_of(at)).election().runners(); }
 
 } // namespace
 
 std::function<void()> add_job_runner(replica& at, const std::string& name,
                                      const std::string& runner) {
-    runners_of(at).add(runner, at.engine().now());
+    runners_of(at).add(runner, driver_of(at).now());
     return [&at, name, runner] {
-        runners_of(at).remove(runner, at.engine().now());
+        runners_of(at).remove(runner, driver_of(at).now());
         auto there = find_named_job(at, name);
         const primary_status now = at.primary();
         if (!there || !*there || !now.here) return;
@@ -158,7 +158,7 @@ void claim_named_job(replica& at, const job_claim& asked,
             (job->member != at.name()
                  ? job->token >= now.token
                  : (job->token == 0 || job->token >= now.token) &&
-                       runners_of(at).may_run(job->run, now.settings.stop_ms, at.engine().now()));
+                       runners_of(at).may_run(job->run, now.settings.stop_ms, driver_of(at).now()));
         named_job next = job.value_or(named_job());
         if (asked.status) {
             if (!is_this_try || has_ended) return std::nullopt;
@@ -187,7 +187,7 @@ void claim_named_job(replica& at, const job_claim& asked,
     // The transaction keeps two runners at this member from beginning at the same moment.
     bool has_noted = false;
     const auto decided = at.transact([&](transaction&) -> result<void> {
-        const std::optional<named_job> next = decide(at.engine().unlocked_core().state());
+        const std::optional<named_job> next = decide(driver_of(at).unlocked_core().state());
         has_noted = next.has_value();
         return next ? write_named_job(at, asked.name, *next) : result<void>();
     });

@@ -20,7 +20,8 @@ class once_call {
 public:
     once_call(replica& at, const std::string& name, const primary_task::function& job,
               const once_options& how)
-        : at_(at), job_(job), how_(how), claim_{name, draw_id(at.engine()), 0, how.at_most_once} {}
+        : at_(at), job_(job), how_(how), claim_{name, draw_id(driver_of(at)), 0, how.at_most_once} {
+    }
 
     result<once_outcome> run() {
         const std::function<void()> leave = add_job_runner(at_, claim_.name, claim_.runner);
@@ -48,7 +49,7 @@ private:
         asked.fencing_token = token;
         asked.status = status;
         return blocking_call<job_verdict>(
-            at_.engine(), [&](const auto& answer) { claim_named_job(at_, asked, answer); });
+            driver_of(at_), [&](const auto& answer) { claim_named_job(at_, asked, answer); });
     }
 
     void work(std::uint64_t token, const std::stop_token& stop) {
@@ -87,14 +88,14 @@ private:
     }
 
     void report(severity level, std::string what, std::string text) {
-        at_.engine().run().post([engine = at_.engine().shared_from_this(),
-                                 event = log_event{level, std::move(what), std::move(text)}] {
+        driver_of(at_).run().post([engine = driver_of(at_).shared_from_this(),
+                                   event = log_event{level, std::move(what), std::move(text)}] {
             engine->environment().events.on(event);
         });
     }
 
     result<once_outcome> follow() {
-        for (instant waits_since = at_.engine().now();;) {
+        for (instant waits_since = driver_of(at_).now();;) {
             const result<job_verdict> now = ask(0);
             std::unique_lock hold(lock_);
             changed_.wait(hold, [this] { return !runs_here_; });
@@ -103,11 +104,11 @@ private:
             if (now->job && now->job->ended_ms != 0)
                 return once_outcome{now->job->member, false, now->job->status};
             if (now->runs) {
-                waits_since = at_.engine().now();
+                waits_since = driver_of(at_).now();
             } else if (now->job && how_.at_most_once) {
                 return fail(errc::aborted, "the job '" + claim_.name + "' was begun by '" +
                                                now->job->member + "', and did not come to its end");
-            } else if (at_.engine().now().ms_since(waits_since) >= how_.wait_ms) {
+            } else if (driver_of(at_).now().ms_since(waits_since) >= how_.wait_ms) {
                 const primary_status primary = at_.primary();
                 return fail(errc::timed_out,
                             "nobody has run the job '" + claim_.name + "'. " +

@@ -1,4 +1,5 @@
 #include "base/limits.hpp"
+#include "base/system/threads.hpp"
 #include "base/thread_safety.hpp"
 #include "base/thrown_text.hpp"
 #include "replica/api/job_thread.hpp"
@@ -43,14 +44,16 @@ struct primary_task::state : std::enable_shared_from_this<state> {
     void start(std::uint64_t token) {
         mutex_lock hold(lock);
         if (over) return;
-        thread = std::jthread([self = shared_from_this(), token,
-                               of = engine.lock().get()](const std::stop_token& stop) {
-            member_of_job_thread() = of;
-            const auto thrown = thrown_by([&] { self->job(token, stop); });
-            post_to_elector(self->engine, [id = self->id, thrown](elector& all) {
-                thrown ? all.jobs().failed(id, *thrown) : all.jobs().ended(id);
+        thread =
+            start_thread<std::jthread>([self = shared_from_this(), token,
+                                        of = engine.lock().get()](const std::stop_token& stop) {
+                self->signals.apply_to_this_thread();
+                member_of_job_thread() = of;
+                const auto thrown = thrown_by([&] { self->job(token, stop); });
+                post_to_elector(self->engine, [id = self->id, thrown](elector& all) {
+                    thrown ? all.jobs().failed(id, *thrown) : all.jobs().ended(id);
+                });
             });
-        });
     }
     void stop() {
         mutex_lock hold(lock);
@@ -59,6 +62,8 @@ struct primary_task::state : std::enable_shared_from_this<state> {
 
     std::weak_ptr<driver> engine;
     function job;
+    // Of the caller of while_primary. The programs that a job starts inherit it, and must be able to stop.
+    signal_mask signals = signal_mask::of_this_thread();
     primary_jobs::job_id id = 0;
     checked_mutex lock;
     std::jthread thread WEFT_GUARDED_BY(lock);

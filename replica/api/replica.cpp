@@ -166,7 +166,7 @@ result<void> replica::check_own_level(const core& locked) const {
 
 // On the loop only weft itself writes, and its services take the level from each request.
 result<commit> replica::acknowledged(result<commit> made) const {
-    const replica_options& options = driver_->options();
+    const engine_options& options = driver_->options();
     if (!made || options.ack->what == ack_level::kind::memory || caller_acknowledges::is_active())
         return made;
     auto is_on_loop = driver_->with_open_core(
@@ -429,7 +429,7 @@ result<void> replica::claim_rights(const std::vector<std::string>& gone) {
 void replica::claim_rights(std::vector<std::string> gone, std::function<void(result<void>)> done) {
     once_linked(*this, [gone = std::move(gone),
                         done = driver_->outward(std::move(done))](replica& linked) {
-        driver& engine = linked.engine();
+        driver& engine = driver_of(linked);
         // Slow links have to open again, and the check of who is gone waits as long afterwards.
         const auto slow_ms = linked.member()->with_open_core([](core& c) -> result<std::int64_t> {
             return c.links.sessions.relink_ms() - limits::withdrawal_ms;
@@ -649,8 +649,9 @@ result<void> replica::close() {
     }
     instant last =
         driver_->now().after_ms(static_cast<std::int64_t>(driver_->options().close_ms_max));
-    result<void> outcome;
-    if (!driver_->ended()) {
+    const bool has_ended = driver_->ended();
+    result<void> outcome = driver_->options().failure->outcome();
+    if (!has_ended) {
         outcome = waited_for<result<void>>([&](auto answer) {
             const bool is_job = member_of_job_thread() == driver_.get();
             driver_->run().post([engine = driver_, is_job, answer = std::move(answer)] {

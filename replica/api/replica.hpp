@@ -47,7 +47,8 @@ struct primary_request;
 //            (asio_loop::run). Calls that wait are refused on such a loop, in tasks posted to a loop, and
 //            inside a transaction
 //   times    a call that takes milliseconds also takes a std::chrono duration, which is rounded up
-//   errors   every call of a closed replica: closed
+//   errors   every call of a closed replica: closed. After a failure of the disk every call gives its cause,
+//            which is io_failed: see replica_options::on_failure
 class replica final : public object_scope, private store_access {
 public:
     explicit replica(std::shared_ptr<driver> engine);
@@ -626,10 +627,8 @@ public:
     // The same without waiting; `done` is called once, on the loop.
     void close_then(std::function<void(result<void>)> done);
 
-    // For weft's own parts. It is no part of the API, and libweft.so does not export the driver.
-    [[nodiscard]] driver& engine() { return *driver_; }
-
 private:
+    friend driver& driver_of(const replica& of) { return *of.driver_; } // for weft's own parts
     friend class area_set;
     friend class presence_handle;
     friend class scoped_subscription;

@@ -17,7 +17,7 @@ constexpr std::size_t searched_log_bytes = 1U << 20U; // for one operation
 
 } // namespace
 
-replica_probe::replica_probe(replica& of) : driver_(of.engine().weak_from_this()) {}
+replica_probe::replica_probe(replica& of) : driver_(driver_of(of).weak_from_this()) {}
 
 bool replica_probe::is_open() const {
     auto engine = driver_.lock();
@@ -103,6 +103,6 @@ void replica_probe::crash() const {
     if (auto engine = driver_.lock()) engine->abandon();
 }
 
-engine_port& engine_port::of(replica& area) { return host_of(area.engine()).port(); }
+engine_port& engine_port::of(replica& area) { return host_of(driver_of(area)).port(); }
 
 } // namespace weft

@@ -38,7 +38,7 @@ result<reset_summary> replica::reset(const reset_options& asked) {
 void replica::reset(reset_options asked, std::function<void(result<reset_summary>)> done) {
     once_linked(*this, [asked = std::move(asked),
                         done = driver_->outward(std::move(done))](replica& linked) {
-        driver& engine = linked.engine();
+        driver& engine = driver_of(linked);
         if (engine.closed()) return done(fail(engine.why_closed()));
         ask_members(engine, relayed_among(engine, {asked.from}), detour_purpose::call,
                     limits::detour_open_ms_max, [&engine, asked, done](const poll_outcome& giver) {
@@ -66,10 +66,11 @@ result<std::uint64_t> replica::settle_void(void_action what, const std::vector<d
 void replica::settle_void(void_action what, std::vector<dot> which,
                           std::function<void(result<std::uint64_t>)> done) {
     auto settle = [what, which = std::move(which), done = std::move(done)](replica& area) {
-        area.engine().post_while_open(done, [what, which](const auto& engine, const auto& answer) {
-            mender& mends = host_of(*engine).resets();
-            what == void_action::retry ? mends.retry(which, answer) : answer(mends.drop(which));
-        });
+        driver_of(area).post_while_open(
+            done, [what, which](const auto& engine, const auto& answer) {
+                mender& mends = host_of(*engine).resets();
+                what == void_action::retry ? mends.retry(which, answer) : answer(mends.drop(which));
+            });
     };
     const bool asks_member = what == void_action::retry && driver_->options().is_device();
     asks_member ? once_linked(*this, settle) : settle(*this);

@@ -43,13 +43,13 @@ void add_differences(const state_view& state, const rules& next, const std::stri
 } // namespace
 
 result<void> adopt_rules(replica& any_area, rules fresh) {
-    return blocking_call<void>(any_area.engine(), [&](auto answer) {
+    return blocking_call<void>(driver_of(any_area), [&](auto answer) {
         adopt_rules(any_area, std::move(fresh), std::move(answer));
     });
 }
 
 void adopt_rules(replica& any_area, rules fresh, std::function<void(result<void>)> done) {
-    any_area.engine().post_while_open<void>(
+    driver_of(any_area).post_while_open<void>(
         std::move(done), [fresh = std::move(fresh)](const auto& engine, const auto& answer) {
             area_set& areas = *ties_of(*engine).all;
             if (!areas.is_running()) return answer(fail(errc::closed, "the replica is closed"));
@@ -67,7 +67,7 @@ void adopt_rules(replica& any_area, rules fresh, std::function<void(result<void>
 }
 
 result<rules_in_force> rules_of(replica& any_area) {
-    return any_area.area("").engine().with_open_core([](core& c) -> result<rules_in_force> {
+    return driver_of(any_area.area("")).with_open_core([](core& c) -> result<rules_in_force> {
         const rule_keeper& keeper = c.common->rule_keeper;
         return rules_in_force{c.conflicts().rules(), keeper.overrides_given(), keeper.warnings()};
     });
@@ -75,7 +75,7 @@ result<rules_in_force> rules_of(replica& any_area) {
 
 result<commit> set_rules(replica& any_area, const rules& fresh) {
     replica common = any_area.area("");
-    driver& engine = common.engine();
+    driver& engine = driver_of(common);
     const rules timed = watched(fresh, engine.environment());
     const auto may =
         engine.with_open_core([&](core& c) { return c.common->rule_keeper.as_next(fresh); });
@@ -100,7 +100,7 @@ result<commit> set_rules(replica& any_area, const rules& fresh) {
 
 result<rules_preview> preview_rules(replica& any_area, const rules& fresh) try {
     replica common = any_area.area("");
-    const auto next = common.engine().with_open_core(
+    const auto next = driver_of(common).with_open_core(
         [&](core& c) { return c.common->rule_keeper.as_next(fresh); });
     if (!next) return fail(next.error());
     const auto held = common.areas();

@@ -21,7 +21,7 @@ class gone_store final : public store_access {
 } // namespace
 
 store_access& access_ref::gone() {
-    static gone_store nothing;
+    static auto& nothing = *new gone_store;
     return nothing;
 }
 

@@ -9,7 +9,7 @@
 namespace weft {
 
 result<touched_keys> touch_feed::take(replica& of, std::optional<frozen_state>* frozen) {
-    return of.engine().with_open_core([&](core& c) -> result<touched_keys> {
+    return driver_of(of).with_open_core([&](core& c) -> result<touched_keys> {
         if (frozen != nullptr) frozen->emplace(replica::frozen(c));
         is_complete_ = !c.data.initial_sync.awaits();
         if (!touched_) {
@@ -23,7 +23,7 @@ result<touched_keys> touch_feed::take(replica& of, std::optional<frozen_state>* 
 
 result<frozen_state> touch_feed::freeze(replica& of, bool& is_complete) {
     if (auto alone = of.check_alone(); !alone) return fail(alone.error());
-    return of.engine().with_open_core([&](core& c) -> result<frozen_state> {
+    return driver_of(of).with_open_core([&](core& c) -> result<frozen_state> {
         is_complete = !c.data.initial_sync.awaits();
         return replica::frozen(c);
     });
@@ -50,11 +50,11 @@ void touch_feed::warn_of_tree(replica& of, const std::string& prefix, const erro
 }
 
 bool touch_feed::is_inside_call(replica& of) {
-    return of.engine().inside() || driver::entered_area() != nullptr;
+    return driver_of(of).inside() || driver::entered_area() != nullptr;
 }
 
 bool touch_feed::has_subscription_ended(replica& of) {
-    return call_gate::has_ended_this_call() || of.engine().calls().events_ended();
+    return call_gate::has_ended_this_call() || driver_of(of).calls().events_ended();
 }
 
 } // namespace weft

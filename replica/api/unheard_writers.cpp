@@ -45,7 +45,7 @@ result<writer_names> holders_with_backlog(driver& member, driver& area) {
 void when_holder_gave_all(replica& area, const std::string& holder,
                           const std::function<void(result<void>)>& done) {
     constexpr peer_wait what = peer_wait::until_it_gave_all;
-    driver& engine = area.engine();
+    driver& engine = driver_of(area);
     if (!engine.is_common()) return area.when_peer(holder, what, writers_answer_ms, done);
     const auto asked = engine.with_open_core([&](core& c) -> result<void> {
         c.wait_for_peer({.member = holder}, what, engine.now(),
@@ -57,7 +57,7 @@ void when_holder_gave_all(replica& area, const std::string& holder,
 
 // Asks all holders at once, and gives those whose changes did not come in time.
 result<writer_names> late_holders(driver& member, replica& area) {
-    auto holders = area.engine().with_open_core(
+    auto holders = driver_of(area).with_open_core(
         [](core& c) -> result<writer_names> { return c.links.expiry.holders(); });
     if (holders) std::erase(*holders, area.name());
     if (!holders || holders->empty()) return holders;
@@ -156,25 +156,27 @@ result<writer_names> await_device_answers(driver& member, const std::shared_ptr<
 
 result<writer_names> unheard_writers(replica& area, writer_check how) {
     auto out = area.holders_without_link();
-    std::shared_ptr<driver> member = common_driver_of(area.engine());
+    std::shared_ptr<driver> member = common_driver_of(driver_of(area));
     // The caller's transaction says why it cannot run inside of another one.
     if (!out || !member || holds_an_area_lock(*member)) return out;
     const bool can_wait = member->may_wait().has_value();
     // Nothing is known of a relayed holder until it is asked.
-    const writer_names relayed = can_wait ? relayed_among(area.engine(), *out) : writer_names();
+    const writer_names relayed = can_wait ? relayed_among(driver_of(area), *out) : writer_names();
     for (const std::string& name : relayed) std::erase(*out, name);
     if (!out->empty()) return out;
     // Their sessions open first, so that they have as long to give their changes as linked ones have.
-    const poll_outcome opened = ask_members(area.engine(), how.asks ? relayed : writer_names(),
+    const poll_outcome opened = ask_members(driver_of(area), how.asks ? relayed : writer_names(),
                                             detour_purpose::call, 2 * writers_answer_ms);
     for (const auto& [name, given] : opened.answers) {
         if (!given) out->push_back(name);
     }
     if (!out->empty()) return out;
     if (how.asks)
-        out = can_wait ? late_holders(*member, area) : holders_with_backlog(*member, area.engine());
+        out =
+            can_wait ? late_holders(*member, area) : holders_with_backlog(*member, driver_of(area));
     if (!out || !out->empty() || !how.with_devices) return out;
-    if (can_wait) return await_device_answers(*member, area.engine().shared_from_this(), how.asks);
+    if (can_wait)
+        return await_device_answers(*member, driver_of(area).shared_from_this(), how.asks);
     return on_loop_of<writer_names>(
         *member, [&](area_set& all) { return with_unheard_devices(all, area.area_name(), {}); });
 }

@@ -160,13 +160,13 @@ void verify_now(driver& engine, const verify_options& how, const verification_ca
 } // namespace
 
 void verify_members(replica& area, verify_options how, verification_callback done) {
-    once_linked(area, [how = std::move(how), done = area.engine().outward(std::move(done))](
-                          replica& linked) { verify_now(linked.engine(), how, done); });
+    once_linked(area, [how = std::move(how), done = driver_of(area).outward(std::move(done))](
+                          replica& linked) { verify_now(driver_of(linked), how, done); });
 }
 
 result<verification> verify_members(replica& area, const verify_options& how) {
     return blocking_call<verification>(
-        area.engine(), [&](auto answer) { verify_members(area, how, std::move(answer)); });
+        driver_of(area), [&](auto answer) { verify_members(area, how, std::move(answer)); });
 }
 
 result<std::vector<peer_verification>> replica::verify(std::string_view peer) {

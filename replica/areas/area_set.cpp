@@ -69,7 +69,8 @@ instant area_set::now() const { return member_->now(); }
 
 result<void> area_set::start(const std::shared_ptr<driver>& member) {
     member_ = member.get();
-    const replica_options& options = member->options();
+    const engine_options& options = member->options();
+    failure_ = options.failure;
     partial_ = options.is_partial();
     in_use_ = partial_;
     member_name_ = options.name;
@@ -200,7 +201,7 @@ result<held_area*> area_set::add(const std::string& name) {
 }
 
 result<held_area*> area_set::open_area(const std::string& name) {
-    if (member_ == nullptr) return fail(errc::closed, "the replica is closed");
+    if (member_ == nullptr) return fail(why_closed());
     if (!holds(name)) return fail(not_held_error(*this, name));
     auto area = add(name);
     if (!area) return area;
@@ -214,7 +215,7 @@ result<void> area_set::open_area(held_area& area) {
         return {};
     }
     if (area.stopped) return fail(*area.stopped);
-    if (finishing_) return fail(errc::closed, "the replica is closed");
+    if (finishing_) return fail(why_closed());
     if (view_.is_stale()) links_.follow_member();
 
     area_opening how{area.name, shared_from_this(), store_->directory(area.name),
@@ -311,7 +312,7 @@ void area_set::set_circle(std::shared_ptr<const member_circle> circle) {
 }
 
 result<void> area_set::hold(const std::string& name) {
-    if (member_ == nullptr) return fail(errc::closed, "the replica is closed");
+    if (member_ == nullptr) return fail(why_closed());
     if (!partial_) return {};
     if (held_area* there = find(name)) {
         if (!there->open || !ties_of(*there->open->engine).releasing) return {};

@@ -8,6 +8,7 @@
 #include "replica/cluster/area_holders.hpp"
 #include "replica/step/subscription_table.hpp"
 #include "replica/types/area_status.hpp"
+#include "replica/types/stop_cause.hpp"
 
 #include <atomic>
 #include <functional>
@@ -148,6 +149,7 @@ public:
 
     // From `start` until the member closes, which any callback or opening may cause. The next two need it.
     [[nodiscard]] bool is_running() const { return member_ != nullptr; }
+    [[nodiscard]] error why_closed() const { return failure_->why_closed(); }
     [[nodiscard]] driver& member() const { return *member_; }
     [[nodiscard]] instant now() const;
     // `then` is called when `is_over` holds, with false if it does not in time or the member closes.
@@ -190,6 +192,7 @@ private:
 
     std::unique_ptr<area_store> store_;
     opener open_area_;
+    std::shared_ptr<const stop_cause> failure_ = std::make_shared<stop_cause>();
     driver* member_ = nullptr; // from `start` until the member closes
     bool partial_ = false;
     std::atomic<bool> in_use_{false};

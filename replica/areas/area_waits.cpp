@@ -44,7 +44,7 @@ void when_area_is_synced(area_set& areas, const std::string& name, std::int64_t 
     if (name.empty()) return when_member_is_synced(areas, timeout_ms, std::move(done));
     auto kept = areas.open(name);
     if (!kept) return done(fail(kept.error()));
-    driver* engine = &(*kept)->engine();
+    driver* engine = &driver_of(**kept);
     areas.wait(
         {[engine] { return engine->closed() || !ties_of(*engine).awaits; },
          areas.now().after_ms(timeout_ms),

@@ -273,7 +273,7 @@ void attachment_keeper::follow_table(const std::string& area, attachment_news ne
     }
     auto engine = areas_.open_engine(area);
     if (!engine || is_stopped_ || (*engine)->closed()) return;
-    const replica_options& options = member_.options();
+    const engine_options& options = member_.options();
     (*engine)->with_core([&](core& c) {
         attachment_news more = c.data.history.take_attachment_news();
         news.hashes.merge(more.hashes);
@@ -346,7 +346,7 @@ attachment_status attachment_keeper::status_of(const std::string& area, attachme
         out.bytes_here += has ? part.size : fetcher_.received_bytes(part);
         out.is_here = out.is_here && has;
     }
-    const replica_options& options = member_.options();
+    const engine_options& options = member_.options();
     out.is_wanted =
         !out.is_here && ((!options.attachments_on_demand && !is_unnamed(area, entry.sha256)) ||
                          fetcher_.wants(area, entry.sha256));

@@ -11,7 +11,7 @@ namespace weft {
 // A deleted photo must not spread to devices. The keys that an entry lists are searched first, and then the
 // whole area. That waits until the device has caught up, because the deletion may be yet to come.
 void attachment_keeper::want_missing(core& locked, const std::vector<attachment_entry>& missing) {
-    const replica_options& options = locked.basics.options;
+    const engine_options& options = locked.basics.options;
     const std::string& area = options.area;
     const bool is_behind = std::ranges::any_of(locked.links.sessions, [&](const auto& e) {
         return e.second.open && !e.second.stands_still() &&

@@ -7,7 +7,7 @@
 
 namespace weft {
 
-absence_checks::absence_checks(const replica_options& options, step_context& step, peers& peers,
+absence_checks::absence_checks(const engine_options& options, step_context& step, peers& peers,
                                const sessions& sessions)
     : options_(options), step_(step), peers_(peers), sessions_(sessions) {}
 

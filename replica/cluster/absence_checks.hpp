@@ -2,7 +2,7 @@
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <functional>
 #include <string>
@@ -17,7 +17,7 @@ namespace weft {
 // goes on asking while one of the members has been unreached too briefly to count as away.
 class absence_checks {
 public:
-    absence_checks(const replica_options& options, step_context& step, peers& peers,
+    absence_checks(const engine_options& options, step_context& step, peers& peers,
                    const sessions& sessions);
 
     // Calls back through an effect; with invalid_argument if one of `gone` runs, and with timed_out at the
@@ -43,7 +43,7 @@ private:
     [[nodiscard]] std::optional<result<void>> verdict(absence_check& one);
     [[nodiscard]] bool is_alone(const absence_check& one) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     peers& peers_;
     const sessions& sessions_;

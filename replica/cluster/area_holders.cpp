@@ -6,7 +6,7 @@
 
 namespace weft {
 
-area_holders::area_holders(const replica_options& options, step_context& step,
+area_holders::area_holders(const engine_options& options, step_context& step,
                            durability& durability, history& history, initial_sync& initial_sync,
                            local_changes& changes, membership& membership, peers& peers,
                            sessions& sessions, expiry& expiry, interests& interests,

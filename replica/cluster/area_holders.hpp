@@ -45,7 +45,7 @@ struct member_circle {
 // area. So only holders of an area learn who else holds it.
 class area_holders {
 public:
-    area_holders(const replica_options& options, step_context& step, durability& durability,
+    area_holders(const engine_options& options, step_context& step, durability& durability,
                  history& history, initial_sync& initial_sync, local_changes& changes,
                  membership& membership, peers& peers, sessions& sessions, expiry& expiry,
                  interests& interests, handshake& handshake, session_teardown& teardown,
@@ -71,7 +71,7 @@ private:
     void count_holders();
     [[nodiscard]] bool has_first_state(bool needs_whole) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     durability& durability_;
     history& history_;

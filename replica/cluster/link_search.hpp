@@ -3,7 +3,7 @@
 #include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <cstdint>
 #include <map>
@@ -22,7 +22,7 @@ namespace weft {
 //              first round, a metered member dials even less often
 class link_search {
 public:
-    link_search(const replica_options& options, random_generator& random, const step_context& step,
+    link_search(const engine_options& options, random_generator& random, const step_context& step,
                 const membership& membership, const peers& peers)
         : options_(options), random_(random), step_(step), membership_(membership), peers_(peers) {}
 
@@ -53,7 +53,7 @@ private:
     [[nodiscard]] named_target* next_of(bool is_paid);
     [[nodiscard]] bool can_dial(const std::string& name, bool only_refused) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     random_generator& random_;
     const step_context& step_;
     const membership& membership_;

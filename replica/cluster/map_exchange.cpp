@@ -28,7 +28,7 @@ bool knows_map(const session& s) { return is_accepted(s) && s.has(feature_link_m
 
 } // namespace
 
-map_exchange::map_exchange(const replica_options& options, step_context& step,
+map_exchange::map_exchange(const engine_options& options, step_context& step,
                            const durability& durability, membership& membership, peers& peers,
                            sessions& sessions, session_teardown& session_teardown,
                            peer_rules& peer_rules, std::uint64_t nonce)

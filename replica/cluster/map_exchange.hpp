@@ -8,7 +8,7 @@
 #include "replica/links/sessions.hpp"
 #include "replica/step/event.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 #include "topology/link_map.hpp"
 
 #include <functional>
@@ -28,7 +28,7 @@ namespace weft {
 //   bridge   an edge that alone joins two parts of the cluster. It takes records and passes them on
 class map_exchange {
 public:
-    map_exchange(const replica_options& options, step_context& step, const durability& durability,
+    map_exchange(const engine_options& options, step_context& step, const durability& durability,
                  membership& membership, peers& peers, sessions& sessions,
                  session_teardown& session_teardown, peer_rules& peer_rules, std::uint64_t nonce);
 
@@ -111,7 +111,7 @@ private:
     }
     void wake_at(instant when) { next_timer_ = std::min(next_timer_, when); }
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const durability& durability_;
     membership& membership_;

@@ -29,7 +29,7 @@ result<void> check_no_list_elsewhere(const membership& membership, const peers& 
 
 } // namespace
 
-member_registration::member_registration(const replica_options& options, random_generator& random,
+member_registration::member_registration(const engine_options& options, random_generator& random,
                                          step_context& step, const own_ids& ids,
                                          const durability& durability, history& history,
                                          const initial_sync& initial_sync, local_changes& changes,

@@ -10,7 +10,7 @@
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <span>
 #include <string>
@@ -22,9 +22,9 @@ namespace weft {
 // this replica may do so.
 class member_registration {
 public:
-    member_registration(const replica_options& options, random_generator& random,
-                        step_context& step, const own_ids& ids, const durability& durability,
-                        history& history, const initial_sync& initial_sync, local_changes& changes,
+    member_registration(const engine_options& options, random_generator& random, step_context& step,
+                        const own_ids& ids, const durability& durability, history& history,
+                        const initial_sync& initial_sync, local_changes& changes,
                         membership& membership, const peers& peers, const sessions& sessions,
                         addresses& addresses, const member_formats& formats);
 
@@ -59,7 +59,7 @@ private:
     [[nodiscard]] bool lacks(const session& s) const;
     void replace_old_name(std::vector<catalogue_write>& writes);
 
-    const replica_options& options_;
+    const engine_options& options_;
     random_generator& random_;
     step_context& step_;
     const own_ids& ids_;

@@ -46,7 +46,7 @@ bool on_probation(const peer_entry& p) { return p.plan.away && p.session; }
 
 } // namespace
 
-neighbours::neighbours(const replica_options& options, random_generator& random, step_context& step,
+neighbours::neighbours(const engine_options& options, random_generator& random, step_context& step,
                        durability& durability, membership& membership, peers& peers,
                        sessions& sessions, detours& detours, interests& interests,
                        const addresses& addresses, session_teardown& session_teardown,

@@ -14,7 +14,7 @@
 #include "replica/step/event.hpp"
 #include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 #include "topology/link_survey.hpp"
 #include "topology/plan.hpp"
 
@@ -43,7 +43,7 @@ namespace weft {
 //   count         until a list of members exists, all known members count, also those that only dial
 class neighbours {
 public:
-    neighbours(const replica_options& options, random_generator& random, step_context& step,
+    neighbours(const engine_options& options, random_generator& random, step_context& step,
                durability& durability, membership& membership, peers& peers, sessions& sessions,
                detours& detours, interests& interests, const addresses& addresses,
                session_teardown& session_teardown, const rights_claims& claims, removals& removals,
@@ -88,7 +88,7 @@ private:
     void dial_what_is_due();
     void search();
 
-    const replica_options& options_;
+    const engine_options& options_;
     random_generator& random_;
     step_context& step_;
     durability& durability_;

@@ -14,7 +14,7 @@ constexpr std::int64_t members_appear_ms = 3'000;
 
 } // namespace
 
-priority_check::priority_check(const replica_options& options, step_context& step,
+priority_check::priority_check(const engine_options& options, step_context& step,
                                const history& history, const initial_sync& initial_sync,
                                const membership& membership, const peers& peers,
                                const sessions& sessions)

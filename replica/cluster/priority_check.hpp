@@ -5,7 +5,7 @@
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <map>
 #include <set>
@@ -17,7 +17,7 @@ namespace weft {
 // that nobody has, and a region that an operator has set but that rules do not see. It changes no decision.
 class priority_check {
 public:
-    priority_check(const replica_options& options, step_context& step, const history& history,
+    priority_check(const engine_options& options, step_context& step, const history& history,
                    const initial_sync& initial_sync, const membership& membership,
                    const peers& peers, const sessions& sessions);
 
@@ -36,7 +36,7 @@ private:
     [[nodiscard]] bool is_device(std::string_view name) const;
     void warn(const std::string& name, const std::string& text);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const history& history_;
     const initial_sync& initial_sync_;

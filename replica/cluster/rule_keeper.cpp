@@ -15,7 +15,7 @@ constexpr std::int64_t follow_lower_rules_ms = 20'000;
 
 } // namespace
 
-rule_keeper::rule_keeper(const replica_options& options, step_context& step, history& history,
+rule_keeper::rule_keeper(const engine_options& options, step_context& step, history& history,
                          local_changes& changes, const member_registration& registration,
                          const sessions& sessions)
     : options_(options), step_(step), history_(history), changes_(changes),

@@ -22,7 +22,7 @@ namespace weft {
 //   stored   at a member the set in the state; on a device the one that members have told it
 class rule_keeper {
 public:
-    rule_keeper(const replica_options& options, step_context& step, history& history,
+    rule_keeper(const engine_options& options, step_context& step, history& history,
                 local_changes& changes, const member_registration& registration,
                 const sessions& sessions);
 
@@ -65,7 +65,7 @@ private:
     [[nodiscard]] bool follow_lower();
     void report(const rules& chosen);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     history& history_;
     local_changes& changes_;

@@ -31,7 +31,7 @@ std::optional<value> value_chosen_by(const keyspace& state, const operation& op,
 
 } // namespace
 
-arbiter::arbiter(const replica_options& options, step_context& step, read_gate& readers,
+arbiter::arbiter(const engine_options& options, step_context& step, read_gate& readers,
                  const clocks& clocks, subscribers& subscribers, const own_ids& ids)
     : options_(options), step_(step), readers_(readers), clocks_(clocks), subscribers_(subscribers),
       ids_(ids), conflicts_(options_.conflict_rules) {

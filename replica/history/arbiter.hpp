@@ -8,7 +8,7 @@
 #include "replica/step/clocks.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/step/subscribers.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <optional>
 #include <span>
@@ -23,7 +23,7 @@ namespace weft {
 // In all calls `run` is the log index of the run that is being applied, or of the open run.
 class arbiter {
 public:
-    arbiter(const replica_options& options, step_context& step, read_gate& readers,
+    arbiter(const engine_options& options, step_context& step, read_gate& readers,
             const clocks& clocks, subscribers& subscribers, const own_ids& ids);
 
     [[nodiscard]] const conflict_index& conflicts() const { return conflicts_; }
@@ -112,7 +112,7 @@ private:
                           std::vector<std::string_view>& path);
     void end_decisions(std::size_t before, log_index run, hlc stamp);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     read_gate& readers_;
     const clocks& clocks_;

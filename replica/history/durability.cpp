@@ -7,7 +7,7 @@
 
 namespace weft {
 
-durability::durability(const replica_options& options, step_context& step)
+durability::durability(const engine_options& options, step_context& step)
     : options_(options), step_(step), unlogged_(options.disk) {
     of_members_.add_member(self_member);
 }

@@ -4,7 +4,7 @@
 #include "replica/history/open_change.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/storage/disk_budget.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -18,7 +18,7 @@ namespace weft {
 // when the log is synced, and how many members a level such as `majority` asks for.
 class durability {
 public:
-    durability(const replica_options& options, step_context& step);
+    durability(const engine_options& options, step_context& step);
 
     // This replica's name in `of_members`. Others are there as peer_entry::counted_as.
     static inline const std::string self_member;
@@ -117,7 +117,7 @@ private:
     void report_disk(bool was_full);
     [[nodiscard]] result<dot> waited_for(dot last) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
 
     log_index durable_end_{0};

@@ -22,7 +22,7 @@ constexpr std::size_t runs_compared_max = 256; // with a run that comes a second
 
 } // namespace
 
-history::history(const replica_options& options, random_generator& random, step_context& step,
+history::history(const engine_options& options, random_generator& random, step_context& step,
                  read_gate& readers, clocks& clocks, member_formats& formats,
                  subscribers& subscribers, own_ids& ids, durability& durability, arbiter& arbiter)
     : options_(options), random_(random), step_(step), readers_(readers), clocks_(clocks),

@@ -18,8 +18,8 @@
 #include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/step/subscribers.hpp"
+#include "replica/types/engine_options.hpp"
 #include "replica/types/missed_changes.hpp"
-#include "replica/types/options.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -76,7 +76,7 @@ inline constexpr std::string_view fork_remedy =
 //   readers   the read gate is closed while something changes that a `state_view` shows
 class history {
 public:
-    history(const replica_options& options, random_generator& random, step_context& step,
+    history(const engine_options& options, random_generator& random, step_context& step,
             read_gate& readers, clocks& clocks, member_formats& formats, subscribers& subscribers,
             own_ids& ids, durability& durability, arbiter& arbiter);
 
@@ -320,7 +320,7 @@ private:
     void apply_changes(decoded_run& run, const known_origin& from, bool replaying);
     [[nodiscard]] bool report_ahead(replica_id which, hlc stamp);
 
-    const replica_options& options_;
+    const engine_options& options_;
     random_generator& random_;
     step_context& step_;
     read_gate& readers_;

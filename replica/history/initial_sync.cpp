@@ -71,7 +71,7 @@ std::string why_restore_is_awaited(const std::string& member) {
            "of its own, or start it with --new-cluster";
 }
 
-std::string why_awaited(const replica_options& options) {
+std::string why_awaited(const engine_options& options) {
     std::string out = options.is_common() ? "this replica started empty and awaits the state of "
                                             "its peers, which may have it. Try "
                                             "again when its status says that it awaits no state"

@@ -1,7 +1,7 @@
 #pragma once
 #include "clock/version_vector.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <map>
 #include <set>

@@ -103,7 +103,7 @@ void find_counted(const object& here, type_id type, std::vector<std::string_view
 
 } // namespace
 
-local_changes::local_changes(const replica_options& options, const own_ids& ids,
+local_changes::local_changes(const engine_options& options, const own_ids& ids,
                              durability& durability, const arbiter& arbiter, history& history,
                              const initial_sync& initial_sync)
     : options_(options), ids_(ids), durability_(durability), arbiter_(arbiter), history_(history),

@@ -7,7 +7,7 @@
 #include "replica/history/owed_start_mark.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/state/catalogue.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <functional>
 #include <set>
@@ -21,7 +21,7 @@ namespace weft {
 // operation against limits, types and rights, and turns a removal into the operations that it takes.
 class local_changes {
 public:
-    local_changes(const replica_options& options, const own_ids& ids, durability& durability,
+    local_changes(const engine_options& options, const own_ids& ids, durability& durability,
                   const arbiter& arbiter, history& history, const initial_sync& initial_sync);
 
     ~local_changes();
@@ -136,7 +136,7 @@ private:
                    std::vector<owned_place>& out) const;
     [[nodiscard]] result<void> retract(std::span<const owned_place> kept);
 
-    const replica_options& options_;
+    const engine_options& options_;
     const own_ids& ids_;
     durability& durability_;
     const arbiter& arbiter_;

@@ -10,7 +10,7 @@ namespace weft {
 // it.
 class pager {
 public:
-    pager(const replica_options& options, const step_context& step, history& history,
+    pager(const engine_options& options, const step_context& step, history& history,
           const snapshots& snapshots)
         : cache_(options.cache), memory_(options.memory), step_(step), history_(history),
           snapshots_(snapshots), tick_at_bytes_(cache_ ? 0 : UINT64_MAX) {}

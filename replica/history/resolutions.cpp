@@ -27,7 +27,7 @@ operation resolving(std::span<const std::string_view> path, type_id type, confli
 
 } // namespace
 
-resolutions::resolutions(const replica_options& options, const own_ids& ids, const arbiter& arbiter,
+resolutions::resolutions(const engine_options& options, const own_ids& ids, const arbiter& arbiter,
                          history& history, local_changes& changes)
     : options_(options), ids_(ids), arbiter_(arbiter), history_(history), changes_(changes) {}
 

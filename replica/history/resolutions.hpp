@@ -3,7 +3,7 @@
 #include "replica/history/history.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <span>
 #include <string>
@@ -14,7 +14,7 @@ namespace weft {
 // Owns nothing. Settles a conflict as a person says, by operations of the open change.
 class resolutions {
 public:
-    resolutions(const replica_options& options, const own_ids& ids, const arbiter& arbiter,
+    resolutions(const engine_options& options, const own_ids& ids, const arbiter& arbiter,
                 history& history, local_changes& changes);
 
     // `seen` is the conflict as the person saw it. outdated: it is another one by now, and nothing was done.
@@ -33,7 +33,7 @@ private:
     [[nodiscard]] result<void> resolve_creations(const conflict& seen, const resolution& how);
     [[nodiscard]] result<void> resolve_clash(const conflict& seen, const resolution& how);
 
-    const replica_options& options_;
+    const engine_options& options_;
     const own_ids& ids_;
     const arbiter& arbiter_;
     history& history_;

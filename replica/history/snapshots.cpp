@@ -6,7 +6,7 @@
 
 namespace weft {
 
-snapshots::snapshots(const replica_options& options, step_context& step, durability& durability,
+snapshots::snapshots(const engine_options& options, step_context& step, durability& durability,
                      history& history)
     : options_(options), step_(step), durability_(durability), history_(history) {}
 

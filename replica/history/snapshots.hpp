@@ -5,7 +5,7 @@
 #include "replica/history/snapshot_size.hpp"
 #include "replica/step/event.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <functional>
 #include <optional>
@@ -23,7 +23,7 @@ namespace weft {
 // snapshot, and applies the log after it.
 class snapshots {
 public:
-    snapshots(const replica_options& options, step_context& step, durability& durability,
+    snapshots(const engine_options& options, step_context& step, durability& durability,
               history& history);
 
     void start(log_index log_first, std::vector<snapshot_info> there);
@@ -111,7 +111,7 @@ private:
     void refuse_callers();
     void answer_all(std::vector<callback>& whose, const result<snapshot_info>& outcome);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     durability& durability_;
     history& history_;

@@ -14,7 +14,7 @@ constexpr std::int64_t keep_confirmations_ms = 3 * std::int64_t{limits::ack_at_o
 
 } // namespace
 
-acks::acks(const replica_options& options, const step_context& step, const own_ids& ids,
+acks::acks(const engine_options& options, const step_context& step, const own_ids& ids,
            durability& durability, const history& history, const membership& membership,
            sessions& sessions, const interests& interests, lags& lags)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),

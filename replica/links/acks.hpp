@@ -7,7 +7,7 @@
 #include "replica/links/membership.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <map>
 #include <string>
@@ -24,7 +24,7 @@ namespace weft {
 // links. Then a member asks explicitly, and its question goes only to the peers of its peers.
 class acks {
 public:
-    acks(const replica_options& options, const step_context& step, const own_ids& ids,
+    acks(const engine_options& options, const step_context& step, const own_ids& ids,
          durability& durability, const history& history, const membership& membership,
          sessions& sessions, const interests& interests, lags& lags);
 
@@ -56,7 +56,7 @@ private:
     void answer_origin(session& s);
     [[nodiscard]] std::vector<replica_id> awaited_beyond(const session& s) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     const step_context& step_;
     const own_ids& ids_;
     durability& durability_;

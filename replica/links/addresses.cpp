@@ -6,7 +6,7 @@
 
 namespace weft {
 
-addresses::addresses(const replica_options& options, step_context& step, membership& membership,
+addresses::addresses(const engine_options& options, step_context& step, membership& membership,
                      const peers& peers, sessions& sessions)
     : options_(options), step_(step), membership_(membership), peers_(peers), sessions_(sessions) {}
 

@@ -4,7 +4,7 @@
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <optional>
 #include <string>
@@ -18,7 +18,7 @@ namespace weft {
 // there, says nothing, and closes.
 class addresses {
 public:
-    addresses(const replica_options& options, step_context& step, membership& membership,
+    addresses(const engine_options& options, step_context& step, membership& membership,
               const peers& peers, sessions& sessions);
 
     // Before the first step.
@@ -39,7 +39,7 @@ private:
     void report_no_address(const std::string& why);
     void try_next(peer_entry& p);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     membership& membership_;
     const peers& peers_;

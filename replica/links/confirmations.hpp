@@ -12,7 +12,7 @@ namespace weft {
 // confirmed it may be gone.
 class confirmations {
 public:
-    confirmations(const replica_options& options, const history& history,
+    confirmations(const engine_options& options, const history& history,
                   const membership& membership, const sessions& sessions)
         : options_(options), history_(history), membership_(membership), sessions_(sessions) {}
 
@@ -40,7 +40,7 @@ private:
     void note_brought(const session& s);
     void follow_sessions(version_vector earlier);
 
-    const replica_options& options_;
+    const engine_options& options_;
     const history& history_;
     const membership& membership_;
     const sessions& sessions_;

@@ -11,7 +11,7 @@ namespace weft {
 // it is asked: the links that carry it are watched, and any break closes it.
 class detour_sessions {
 public:
-    detour_sessions(const replica_options& options, step_context& step, const own_ids& ids,
+    detour_sessions(const engine_options& options, step_context& step, const own_ids& ids,
                     durability& durability, const history& history, membership& membership,
                     sessions& sessions, detours& detours, session_teardown& teardown, lags& lags,
                     forks& forks, state_giver& giver, const removals& removals,
@@ -41,7 +41,7 @@ private:
     [[nodiscard]] instant ack_due(const session& s) const;
     void serve(session& s);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const own_ids& ids_;
     durability& durability_;

@@ -22,7 +22,7 @@ using detour_lease = std::shared_ptr<const void>;
 // it.
 class detours {
 public:
-    detours(const replica_options& options, step_context& step, const peers& peers,
+    detours(const engine_options& options, step_context& step, const peers& peers,
             sessions& sessions)
         : options_(options), step_(step), peers_(peers), sessions_(sessions) {}
 
@@ -58,7 +58,7 @@ private:
     [[nodiscard]] session* linked(const std::string& member) const;
     static void back_off(need_of& one, const error& why, instant now, std::int64_t pause_ms_max);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const peers& peers_;
     sessions& sessions_;

@@ -23,7 +23,7 @@ namespace weft {
 //          drops what still comes. When the reason is gone, it asks for all runs again
 class device_intake {
 public:
-    device_intake(const replica_options& options, step_context& step, durability& durability,
+    device_intake(const engine_options& options, step_context& step, durability& durability,
                   history& history, const forks& forks, const expiry_holds& holds, sessions& table)
         : options_(options), step_(step), durability_(durability), history_(history), forks_(forks),
           holds_(holds), table_(table) {}
@@ -84,7 +84,7 @@ private:
     void drop_queue(session& s, inflow& from);
     static void release(device_account& account, const queued_frame& frame);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     durability& durability_;
     history& history_;

@@ -24,7 +24,7 @@ bool is_costly(const message& what) {
 
 } // namespace
 
-device_sessions::device_sessions(const replica_options& options, step_context& step,
+device_sessions::device_sessions(const engine_options& options, step_context& step,
                                  const member_formats& formats, own_ids& ids,
                                  durability& durability, history& history, snapshots& snapshots,
                                  membership& membership, peers& peers, sessions& of_members,

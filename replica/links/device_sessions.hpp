@@ -21,7 +21,7 @@ namespace weft {
 // is kept, for forks of this replica, or for whom it asks. Every message passes device_gate.hpp first.
 class device_sessions {
 public:
-    device_sessions(const replica_options& options, step_context& step,
+    device_sessions(const engine_options& options, step_context& step,
                     const member_formats& formats, own_ids& ids, durability& durability,
                     history& history, snapshots& snapshots, membership& membership, peers& peers,
                     sessions& of_members, detours& detours, expiry& expiry, forks& forks,
@@ -90,7 +90,7 @@ private:
     void drop(session_id id);
     void refuse(session& s, const error& why);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const own_ids& ids_;
     durability& durability_;

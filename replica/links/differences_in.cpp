@@ -14,7 +14,7 @@ constexpr std::int64_t silent_giver_ms = 120'000; // it may search large states 
 
 } // namespace
 
-differences_in::differences_in(const replica_options& options, step_context& step,
+differences_in::differences_in(const engine_options& options, step_context& step,
                                const history& history, state_transfer& transfer, const peers& peers,
                                sessions& sessions, session_teardown& teardown)
     : options_(options), step_(step), history_(history), transfer_(transfer), peers_(peers),

@@ -18,7 +18,7 @@ class difference_taker;
 // one is taken in place of the log. What has come outlives a break of the link, but not the process.
 class differences_in {
 public:
-    differences_in(const replica_options& options, step_context& step, const history& history,
+    differences_in(const engine_options& options, step_context& step, const history& history,
                    state_transfer& transfer, const peers& peers, sessions& sessions,
                    session_teardown& teardown);
 
@@ -59,7 +59,7 @@ private:
     void close(session& s, const error& why);
     void end();
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const history& history_;
     state_transfer& transfer_;

@@ -16,7 +16,7 @@ constexpr std::int64_t declined_ms = 60'000;
 
 } // namespace
 
-differences_out::differences_out(const replica_options& options, step_context& step, own_ids& ids,
+differences_out::differences_out(const engine_options& options, step_context& step, own_ids& ids,
                                  durability& durability, const history& history, sessions& sessions)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
       sessions_(sessions) {}

@@ -16,7 +16,7 @@ class difference_giver;
 // in place of the log. A difference outlives a break of the link.
 class differences_out {
 public:
-    differences_out(const replica_options& options, step_context& step, own_ids& ids,
+    differences_out(const engine_options& options, step_context& step, own_ids& ids,
                     durability& durability, const history& history, sessions& sessions);
 
     // bad_message for what no taker asks.
@@ -57,7 +57,7 @@ private:
     void send_parts(session& s, given& one);
     void end(session& s, std::optional<difference_message::step> told);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     own_ids& ids_;
     durability& durability_;

@@ -22,7 +22,7 @@ constexpr std::int64_t expiry_sleep_ms_max = 60'000; // the wall clock may be se
 
 } // namespace
 
-expiry::expiry(const replica_options& options, step_context& step, clocks& clocks,
+expiry::expiry(const engine_options& options, step_context& step, clocks& clocks,
                const member_formats& formats, history& history, const initial_sync& initial_sync,
                local_changes& changes, const membership& membership, const peers& peers,
                const sessions& sessions)

@@ -24,7 +24,7 @@ namespace weft {
 //            A start is a jump from the newest stamp in the log, but a lone holder frees memory despite it
 class expiry {
 public:
-    expiry(const replica_options& options, step_context& step, clocks& clocks,
+    expiry(const engine_options& options, step_context& step, clocks& clocks,
            const member_formats& formats, history& history, const initial_sync& initial_sync,
            local_changes& changes, const membership& membership, const peers& peers,
            const sessions& sessions);
@@ -91,7 +91,7 @@ private:
     void update_outlook(std::int64_t first_ms, const std::vector<std::string>& awaited);
     [[nodiscard]] bool has_what_peers_have() const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     clocks& clocks_;
     const member_formats& formats_;

@@ -23,7 +23,7 @@ error with_device_named(error why, const std::string& writer) {
 
 } // namespace
 
-forks::forks(const replica_options& options, step_context& step, own_ids& ids,
+forks::forks(const engine_options& options, step_context& step, own_ids& ids,
              const durability& durability, history& history, sessions& sessions,
              interests& interests, session_teardown& session_teardown)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),

@@ -29,7 +29,7 @@ namespace weft {
 //              missing runs have come here and continue the earlier id
 class forks {
 public:
-    forks(const replica_options& options, step_context& step, own_ids& ids,
+    forks(const engine_options& options, step_context& step, own_ids& ids,
           const durability& durability, history& history, sessions& sessions, interests& interests,
           session_teardown& session_teardown);
 
@@ -101,7 +101,7 @@ private:
     [[nodiscard]] bool yields_rights(const session& s);
     [[nodiscard]] std::uint64_t stated_in(const received& got, replica_id which) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     own_ids& ids_;
     const durability& durability_;

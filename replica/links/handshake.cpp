@@ -17,7 +17,7 @@ bool is_alive(const session& s, instant now) {
 
 } // namespace
 
-handshake::handshake(const replica_options& options, random_generator& random, step_context& step,
+handshake::handshake(const engine_options& options, random_generator& random, step_context& step,
                      clocks& clocks, const member_formats& formats, const own_ids& ids,
                      durability& durability, const history& history, initial_sync& initial_sync,
                      membership& membership, peers& peers, sessions& sessions, interests& interests,

@@ -22,7 +22,7 @@
 #include "replica/step/event.hpp"
 #include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <string>
 
@@ -36,7 +36,7 @@ namespace weft {
 // member, or back here, is dialed again with a pause, like one at which nobody answers.
 class handshake {
 public:
-    handshake(const replica_options& options, random_generator& random, step_context& step,
+    handshake(const engine_options& options, random_generator& random, step_context& step,
               clocks& clocks, const member_formats& formats, const own_ids& ids,
               durability& durability, const history& history, initial_sync& initial_sync,
               membership& membership, peers& peers, sessions& sessions, interests& interests,
@@ -85,7 +85,7 @@ private:
     [[nodiscard]] bool leave_join_address(session& s, const hello_message& hello);
     [[nodiscard]] bool leads_elsewhere(session& s, const hello_message& hello);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     clocks& clocks_;
     const member_formats& formats_;

@@ -39,7 +39,7 @@ version_vector vector_for_answer(const session& s, const version_vector& applied
 
 } // namespace
 
-heartbeats::heartbeats(const replica_options& options, const step_context& step, clocks& clocks,
+heartbeats::heartbeats(const engine_options& options, const step_context& step, clocks& clocks,
                        const member_formats& formats, const history& history, sessions& sessions,
                        addresses& addresses, digests& digests, format_exchange& format_exchange)
     : options_(options), step_(step), clocks_(clocks), formats_(formats), history_(history),

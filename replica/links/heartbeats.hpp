@@ -14,7 +14,7 @@ namespace weft {
 // heartbeats of peers.
 class heartbeats {
 public:
-    heartbeats(const replica_options& options, const step_context& step, clocks& clocks,
+    heartbeats(const engine_options& options, const step_context& step, clocks& clocks,
                const member_formats& formats, const history& history, sessions& sessions,
                addresses& addresses, digests& digests, format_exchange& format_exchange);
 
@@ -28,7 +28,7 @@ private:
     void plan_keep_alive(session& s) const;
     [[nodiscard]] std::size_t links_for_pace(const session& s) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     const step_context& step_;
     clocks& clocks_;
     const member_formats& formats_;

@@ -14,7 +14,7 @@ namespace weft {
 // written them again.
 class holder_roll_call {
 public:
-    holder_roll_call(const replica_options& options, const step_context& step,
+    holder_roll_call(const engine_options& options, const step_context& step,
                      const history& history, sessions& of_members, detours& detours, expiry& expiry,
                      forks& forks)
         : options_(options), step_(step), history_(history), of_members_(of_members),
@@ -45,7 +45,7 @@ private:
     [[nodiscard]] std::optional<doubt> find_absent(const session& asker, call& asked);
     [[nodiscard]] bool has_changes_of(const session& asker, const version_vector& there) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     const step_context& step_;
     const history& history_;
     sessions& of_members_;

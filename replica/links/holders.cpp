@@ -7,7 +7,7 @@
 
 namespace weft {
 
-holders::holders(const replica_options& options, const step_context& step,
+holders::holders(const engine_options& options, const step_context& step,
                  const durability& durability, const history& history, const marks& marks,
                  const membership& membership, peers& peers, const sessions& sessions)
     : options_(options), step_(step), durability_(durability), history_(history), marks_(marks),

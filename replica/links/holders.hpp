@@ -7,7 +7,7 @@
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <map>
 #include <optional>
@@ -20,7 +20,7 @@ namespace weft {
 // and the archive hold. So it decides for whom the log and older snapshots are kept.
 class holders {
 public:
-    holders(const replica_options& options, const step_context& step, const durability& durability,
+    holders(const engine_options& options, const step_context& step, const durability& durability,
             const history& history, const marks& marks, const membership& membership, peers& peers,
             const sessions& sessions);
 
@@ -54,7 +54,7 @@ private:
     [[nodiscard]] bool members_may_return() const;
     [[nodiscard]] bool awaits_archive() const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     const step_context& step_;
     const durability& durability_;
     const history& history_;

@@ -68,7 +68,7 @@ void choose_join_addresses(peer_table& all, const catalogue& listed, line_kind l
 }
 
 std::vector<std::string> join_warnings(const peer_table& all, const membership& members,
-                                       const replica_options& options, bool awaits_state) {
+                                       const engine_options& options, bool awaits_state) {
     std::vector<std::string> out;
     bool has_met = false;
     bool has_own_advice = false; // about --new-cluster

@@ -1,7 +1,7 @@
 #pragma once
 #include "replica/links/membership.hpp"
 #include "replica/links/peer_table.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <string>
 #include <vector>
@@ -18,7 +18,7 @@ void choose_join_addresses(peer_table& all, const catalogue& listed, line_kind l
 // As in replica_status.
 [[nodiscard]] std::vector<std::string> join_warnings(const peer_table& all,
                                                      const membership& members,
-                                                     const replica_options& options,
+                                                     const engine_options& options,
                                                      bool awaits_state);
 
 } // namespace weft

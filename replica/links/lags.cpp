@@ -13,7 +13,7 @@ constexpr std::int64_t silent_ms_min = 3 * std::int64_t{limits::heartbeat_ms};
 
 } // namespace
 
-lags::lags(const replica_options& options, step_context& step, const own_ids& ids,
+lags::lags(const engine_options& options, step_context& step, const own_ids& ids,
            const history& history, const membership& membership, peers& peers, sessions& sessions)
     : options_(options), step_(step), ids_(ids), history_(history), membership_(membership),
       peers_(peers), sessions_(sessions) {}

@@ -5,7 +5,7 @@
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <map>
 #include <set>
@@ -17,7 +17,7 @@ namespace weft {
 // over the peer's link. Decides when a lag is reported.
 class lags {
 public:
-    lags(const replica_options& options, step_context& step, const own_ids& ids,
+    lags(const engine_options& options, step_context& step, const own_ids& ids,
          const history& history, const membership& membership, peers& peers, sessions& sessions);
 
     // For how long a peer has lacked something. A peer that is away or silent counts as behind at least since
@@ -50,7 +50,7 @@ private:
     void ask_about_unlinked(peer_entry& p, std::set<session_id>& asked);
     void judge_lag(peer_entry& p, std::int64_t lag);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const own_ids& ids_;
     const history& history_;

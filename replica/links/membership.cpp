@@ -6,7 +6,7 @@
 
 namespace weft {
 
-membership::membership(const replica_options& options, step_context& step, const own_ids& ids,
+membership::membership(const engine_options& options, step_context& step, const own_ids& ids,
                        const history& history, const initial_sync& initial_sync)
     : options_(options), step_(step), ids_(ids), history_(history), initial_sync_(initial_sync) {}
 

@@ -5,7 +5,7 @@
 #include "replica/state/catalogue.hpp"
 #include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <array>
 #include <optional>
@@ -30,7 +30,7 @@ enum class stale : std::uint8_t {
 // list are stale. Says who is a member, and who was removed.
 class membership {
 public:
-    membership(const replica_options& options, step_context& step, const own_ids& ids,
+    membership(const engine_options& options, step_context& step, const own_ids& ids,
                const history& history, const initial_sync& initial_sync);
 
     void read_list();
@@ -86,7 +86,7 @@ public:
     void note_news() { ++news_; }
 
 private:
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const own_ids& ids_;
     const history& history_;

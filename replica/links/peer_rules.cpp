@@ -6,7 +6,7 @@
 
 namespace weft {
 
-peer_rules::peer_rules(const replica_options& options, step_context& step, membership& membership,
+peer_rules::peer_rules(const engine_options& options, step_context& step, membership& membership,
                        const peers& peers, sessions& sessions, session_teardown& teardown)
     : options_(options), step_(step), membership_(membership), peers_(peers), sessions_(sessions),
       teardown_(teardown) {}

@@ -4,7 +4,7 @@
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <map>
 #include <set>
@@ -22,7 +22,7 @@ namespace weft {
 //   areas     a channel's Hello may be old, so an area is told what the common area knows
 class peer_rules {
 public:
-    peer_rules(const replica_options& options, step_context& step, membership& membership,
+    peer_rules(const engine_options& options, step_context& step, membership& membership,
                const peers& peers, sessions& sessions, session_teardown& teardown);
 
     // Whether the peer of that open session has other rules.
@@ -49,7 +49,7 @@ private:
     [[nodiscard]] std::uint64_t own() const { return options_.conflict_rules.version(); }
     void drop_outdated();
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     membership& membership_;
     const peers& peers_;

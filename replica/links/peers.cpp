@@ -26,7 +26,7 @@ std::uint64_t pause_after_logins_ms(const peer_dialing& how) {
 
 } // namespace
 
-peers::peers(const replica_options& options, random_generator& random, step_context& step,
+peers::peers(const engine_options& options, random_generator& random, step_context& step,
              durability& durability, const history& history, initial_sync& initial_sync,
              membership& membership)
     : options_(options), random_(random), step_(step), durability_(durability), history_(history),

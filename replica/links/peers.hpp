@@ -7,7 +7,7 @@
 #include "replica/links/membership.hpp"
 #include "replica/links/peer_table.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <functional>
 #include <map>
@@ -32,7 +32,7 @@ using last_contacts = std::map<std::string, last_contact, std::less<>>; // by na
 // dialed again.
 class peers final : public peer_table {
 public:
-    peers(const replica_options& options, random_generator& random, step_context& step,
+    peers(const engine_options& options, random_generator& random, step_context& step,
           durability& durability, const history& history, initial_sync& initial_sync,
           membership& membership);
 
@@ -105,7 +105,7 @@ public:
     std::string discovery_warning; // from the transport `lan:`, for the status; may be empty
 
 private:
-    const replica_options& options_;
+    const engine_options& options_;
     random_generator& random_;
     step_context& step_;
     durability& durability_;

@@ -17,7 +17,7 @@ constexpr std::int64_t frames_pause_us_max = 100'000;
 
 } // namespace
 
-presence_channel::presence_channel(const replica_options& options, step_context& step,
+presence_channel::presence_channel(const engine_options& options, step_context& step,
                                    const durability& durability, presence& presence,
                                    messages& messages, const history& history,
                                    const membership& membership, sessions& sessions,

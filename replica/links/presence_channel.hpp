@@ -28,7 +28,7 @@ namespace weft {
 //   silence  nothing is sent before somebody has entries or publishes
 class presence_channel {
 public:
-    presence_channel(const replica_options& options, step_context& step,
+    presence_channel(const engine_options& options, step_context& step,
                      const durability& durability, presence& presence, messages& messages,
                      const history& history, const membership& membership, sessions& sessions,
                      session_teardown& session_teardown);
@@ -79,7 +79,7 @@ private:
     [[nodiscard]] bool send_frame(session_id id, peer_link& to);
     void write_links(peer_link& to, messages::position from, byte_writer& out) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const durability& durability_;
     presence& presence_;

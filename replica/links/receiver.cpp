@@ -17,7 +17,7 @@ bool is_run_of_facts(byte_view run) {
 
 } // namespace
 
-receiver::receiver(const replica_options& options, step_context& step, const own_ids& ids,
+receiver::receiver(const engine_options& options, step_context& step, const own_ids& ids,
                    durability& durability, history& history, const membership& membership,
                    sessions& sessions, holders& holders, session_teardown& session_teardown,
                    acks& acks, forks& forks)

@@ -10,7 +10,7 @@
 #include "replica/links/sessions.hpp"
 #include "replica/step/event.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 namespace weft {
 
@@ -18,7 +18,7 @@ namespace weft {
 // run.
 class receiver {
 public:
-    receiver(const replica_options& options, step_context& step, const own_ids& ids,
+    receiver(const engine_options& options, step_context& step, const own_ids& ids,
              durability& durability, history& history, const membership& membership,
              sessions& sessions, holders& holders, session_teardown& session_teardown, acks& acks,
              forks& forks);
@@ -40,7 +40,7 @@ private:
     [[nodiscard]] bool on_refused_run(session& s, replica_id origin_id, const error& why);
     void notify_clock_ahead(replica_id whose);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const own_ids& ids_;
     durability& durability_;

@@ -6,7 +6,7 @@
 
 namespace weft {
 
-removals::removals(const replica_options& options, const own_ids& ids, membership& membership,
+removals::removals(const engine_options& options, const own_ids& ids, membership& membership,
                    peers& peers, sessions& sessions, session_teardown& session_teardown)
     : options_(options), ids_(ids), membership_(membership), peers_(peers), sessions_(sessions),
       teardown_(session_teardown) {}

@@ -4,7 +4,7 @@
 #include "replica/links/peers.hpp"
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <set>
 #include <span>
@@ -16,7 +16,7 @@ namespace weft {
 // halves of a partition removed each other, it compares the two lists. See Removals in transport/wire.capnp.
 class removals {
 public:
-    removals(const replica_options& options, const own_ids& ids, membership& membership,
+    removals(const engine_options& options, const own_ids& ids, membership& membership,
              peers& peers, sessions& sessions, session_teardown& session_teardown);
 
     // Whether the list has that replica as removed, and the removal is not void by the replica's own list.
@@ -29,7 +29,7 @@ public:
     void on_removals(session& s, const removals_message& theirs);
 
 private:
-    const replica_options& options_;
+    const engine_options& options_;
     const own_ids& ids_;
     membership& membership_;
     peers& peers_;

@@ -7,7 +7,7 @@
 
 namespace weft {
 
-rights_claims::rights_claims(const replica_options& options, step_context& step, own_ids& ids,
+rights_claims::rights_claims(const engine_options& options, step_context& step, own_ids& ids,
                              const durability& durability, history& history,
                              const initial_sync& initial_sync, local_changes& changes,
                              membership& membership, const peers& peers, const sessions& sessions,

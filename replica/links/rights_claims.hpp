@@ -11,7 +11,7 @@
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -39,7 +39,7 @@ namespace weft {
 // provides the check. It runs when the claim begins, to refuse early, and again once all have answered.
 class rights_claims {
 public:
-    rights_claims(const replica_options& options, step_context& step, own_ids& ids,
+    rights_claims(const engine_options& options, step_context& step, own_ids& ids,
                   const durability& durability, history& history, const initial_sync& initial_sync,
                   local_changes& changes, membership& membership, const peers& peers,
                   const sessions& sessions, detours& detours, expiry& expiry,
@@ -99,7 +99,7 @@ private:
     [[nodiscard]] bool is_misnamed();
     [[nodiscard]] result<void> write_id();
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     own_ids& ids_;
     const durability& durability_;

@@ -7,7 +7,7 @@
 
 namespace weft {
 
-sender::sender(const replica_options& options, step_context& step, const member_formats& formats,
+sender::sender(const engine_options& options, step_context& step, const member_formats& formats,
                own_ids& ids, durability& durability, history& history, const snapshots& snapshots,
                membership& membership, sessions& sessions, const forks& forks,
                heartbeats& heartbeats)

@@ -10,7 +10,7 @@
 #include "replica/step/event.hpp"
 #include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 namespace weft {
 
@@ -21,7 +21,7 @@ namespace weft {
 // that under every policy, and so does all that a device gets. A device gives only its own runs.
 class sender {
 public:
-    sender(const replica_options& options, step_context& step, const member_formats& formats,
+    sender(const engine_options& options, step_context& step, const member_formats& formats,
            own_ids& ids, durability& durability, history& history, const snapshots& snapshots,
            membership& membership, sessions& sessions, const forks& forks, heartbeats& heartbeats);
 
@@ -43,7 +43,7 @@ private:
                                      std::size_t& batch_bytes);
     void send_runs(session& s, runs_message& batch, std::uint64_t changes);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const member_formats& formats_;
     own_ids& ids_;

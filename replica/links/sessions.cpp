@@ -16,7 +16,7 @@ constexpr std::int64_t backlog_lasts_ms = limits::silence_ms_max + limits::heart
 
 } // namespace
 
-sessions::sessions(const replica_options& options, step_context& step, durability& durability,
+sessions::sessions(const engine_options& options, step_context& step, durability& durability,
                    const history& history, peers& peers)
     : options_(options), step_(step), durability_(durability), history_(history), peers_(peers) {}
 

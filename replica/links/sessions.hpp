@@ -4,7 +4,7 @@
 #include "replica/links/peers.hpp"
 #include "replica/links/session.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <map>
 #include <optional>
@@ -17,7 +17,7 @@ namespace weft {
 // A loop over this class visits only sessions over links. A part that wants the detours asks for them.
 class sessions {
 public:
-    sessions(const replica_options& options, step_context& step, durability& durability,
+    sessions(const engine_options& options, step_context& step, durability& durability,
              const history& history, peers& peers);
 
     session& add(session fresh) {
@@ -130,7 +130,7 @@ private:
     [[nodiscard]] bool owes(const session& s) const;
     void release_undrained(session& s);
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     durability& durability_;
     const history& history_;

@@ -6,7 +6,7 @@
 
 namespace weft {
 
-state_giver::state_giver(const replica_options& options, step_context& step, own_ids& ids,
+state_giver::state_giver(const engine_options& options, step_context& step, own_ids& ids,
                          const durability& durability, const history& history, snapshots& snapshots,
                          sessions& sessions, const forks& forks, differences_out& differences_out)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),

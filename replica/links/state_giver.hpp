@@ -15,7 +15,7 @@ namespace weft {
 // Owns the giving side of `session::state`. Decides which peer gets a snapshot of ours, or a difference.
 class state_giver {
 public:
-    state_giver(const replica_options& options, step_context& step, own_ids& ids,
+    state_giver(const engine_options& options, step_context& step, own_ids& ids,
                 const durability& durability, const history& history, snapshots& snapshots,
                 sessions& sessions, const forks& forks, differences_out& differences_out);
 
@@ -39,7 +39,7 @@ private:
     [[nodiscard]] bool has_snapshot_for(const session& s) const;
     [[nodiscard]] std::optional<error> no_state_for(const session& s) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     own_ids& ids_;
     const durability& durability_;

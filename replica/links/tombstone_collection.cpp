@@ -28,7 +28,7 @@ const summed_register* sums_at(const map_store& root, const std::vector<std::str
 
 } // namespace
 
-tombstone_collection::tombstone_collection(const replica_options& options, step_context& step,
+tombstone_collection::tombstone_collection(const engine_options& options, step_context& step,
                                            const own_ids& ids, history& history,
                                            local_changes& changes, const membership& membership,
                                            const peers& peers, detours& detours, expiry& expiry)

@@ -19,7 +19,7 @@ namespace weft {
 //                member that is linked with all knows that; else the first holder asks over detours
 class tombstone_collection {
 public:
-    tombstone_collection(const replica_options& options, step_context& step, const own_ids& ids,
+    tombstone_collection(const engine_options& options, step_context& step, const own_ids& ids,
                          history& history, local_changes& changes, const membership& membership,
                          const peers& peers, detours& detours, expiry& expiry);
 
@@ -38,7 +38,7 @@ private:
                      const std::set<replica_id>& complete);
     [[nodiscard]] std::set<replica_id> ended_ids() const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     const own_ids& ids_;
     history& history_;

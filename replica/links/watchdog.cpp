@@ -24,7 +24,7 @@ instant hello_due(const session& s) {
 
 } // namespace
 
-watchdog::watchdog(const replica_options& options, step_context& step, history& history,
+watchdog::watchdog(const engine_options& options, step_context& step, history& history,
                    sessions& sessions, interests& interests, session_teardown& session_teardown,
                    lags& lags, heartbeats& heartbeats, const state_giver& giver)
     : options_(options), step_(step), history_(history), sessions_(sessions), interests_(interests),

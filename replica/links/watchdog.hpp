@@ -16,7 +16,7 @@ namespace weft {
 // Gives heartbeats, lags and repairs their turns on each link.
 class watchdog {
 public:
-    watchdog(const replica_options& options, step_context& step, history& history,
+    watchdog(const engine_options& options, step_context& step, history& history,
              sessions& sessions, interests& interests, session_teardown& session_teardown,
              lags& lags, heartbeats& heartbeats, const state_giver& giver);
 
@@ -27,7 +27,7 @@ private:
     [[nodiscard]] instant doubted_from(const session& s) const;
     [[nodiscard]] std::optional<error> why_lost(session& s) const;
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
     history& history_;
     sessions& sessions_;

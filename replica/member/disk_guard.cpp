@@ -116,7 +116,7 @@ void disk_guard::count_demand() {
 
 // Blocks are copies, but of keys that are in use. So their files can go only if memory takes them.
 void disk_guard::follow_blocks() {
-    const replica_options& options = areas_.member().options();
+    const engine_options& options = areas_.member().options();
     if (!options.blocks) return;
     block_folder& folder = *options.blocks->folder();
     const memory_budget& memory = *options.memory;

@@ -10,7 +10,7 @@
 namespace weft {
 namespace {
 
-result<void> check_further_addresses(const replica_options& options,
+result<void> check_further_addresses(const engine_options& options,
                                      const transport_registry& transports) {
     auto refuse = [](const std::string& why) {
         return fail(errc::invalid_argument, "--advertise-also " + why);
@@ -33,7 +33,7 @@ result<void> check_further_addresses(const replica_options& options,
 } // namespace
 
 result<void> endpoints::listen(driver& common) {
-    const replica_options& options = common.options();
+    const engine_options& options = common.options();
     for (const auto* urls : {&options.peers, &options.join}) {
         for (const std::string& url : *urls) {
             if (auto known = transports_.check(url); !known) return known;

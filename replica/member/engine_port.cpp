@@ -68,7 +68,7 @@ std::shared_ptr<engine_port> engine_port::member() {
     return common ? host_of(*common).port().shared() : nullptr;
 }
 
-const replica_options& engine_port::options() const { return driver_.options(); }
+const engine_options& engine_port::options() const { return driver_.options(); }
 
 bool engine_port::is_common() const { return driver_.is_common(); }
 

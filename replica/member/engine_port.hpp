@@ -8,7 +8,7 @@
 #include "replica/storage/mark_store.hpp"
 #include "replica/storage/snapshot_store.hpp"
 #include "replica/types/bundle.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 #include "replica/types/recovery_targets.hpp"
 #include "replica/types/status.hpp"
 
@@ -142,7 +142,7 @@ public:
     [[nodiscard]] std::shared_ptr<engine_port> shared();
     // The port of the common area. Null once that is gone.
     [[nodiscard]] std::shared_ptr<engine_port> member();
-    [[nodiscard]] const replica_options& options() const;
+    [[nodiscard]] const engine_options& options() const;
     [[nodiscard]] const std::string& area() const { return options().area; }
     [[nodiscard]] bool is_common() const;
     [[nodiscard]] env& environment();

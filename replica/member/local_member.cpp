@@ -69,7 +69,7 @@ void local_member::detach() {
 
 result<void> local_member::start() {
     driver& member = areas_.member();
-    const replica_options& options = member.options();
+    const engine_options& options = member.options();
     detours_.start();
     disk_.emplace(areas_);
     rules_.emplace(member).store();

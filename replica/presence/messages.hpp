@@ -4,7 +4,7 @@
 #include "replica/presence/presence_records.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/step/subscription_table.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <deque>
 #include <functional>
@@ -33,7 +33,7 @@ public:
     using listener = std::function<void(const std::vector<arrival>&)>;
     using position = std::uint64_t; // counts all messages that were ever in the queue
 
-    messages(const replica_options& options, random_generator& random, step_context& step)
+    messages(const engine_options& options, random_generator& random, step_context& step)
         : options_(options), random_(random), step_(step) {}
 
     // ---- for callers, between two steps
@@ -98,7 +98,7 @@ private:
     [[nodiscard]] std::uint64_t bytes_from(position at) const;
     void notify();
 
-    const replica_options& options_;
+    const engine_options& options_;
     random_generator& random_;
     step_context& step_;
 

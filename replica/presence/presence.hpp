@@ -4,7 +4,7 @@
 #include "replica/presence/presence_records.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/step/subscription_table.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <map>
 #include <memory>
@@ -26,7 +26,7 @@ namespace weft {
 //             one is shown that began last
 class presence {
 public:
-    presence(const replica_options& options, random_generator& random, step_context& step)
+    presence(const engine_options& options, random_generator& random, step_context& step)
         : options_(options), random_(random), step_(step) {}
 
     // ---- for callers, between two steps
@@ -93,7 +93,7 @@ private:
     void notify(std::shared_ptr<const presence_callback> callback,
                 std::shared_ptr<const std::vector<presence_event>> events);
 
-    const replica_options& options_;
+    const engine_options& options_;
     random_generator& random_;
     step_context& step_;
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/primary/election_events.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <string>
 #include <utility>
@@ -11,7 +11,7 @@ namespace weft {
 // What all parts of election_core share during a step: the replica's options, the readings that came with the
 // event, and the effects so far. It decides nothing.
 struct election_context {
-    const replica_options& options;
+    const engine_options& options;
     election_readings readings = {};
     std::vector<election_effect> effects = {};
     own_fitness fitness = {};

@@ -6,7 +6,7 @@
 
 namespace weft {
 
-election_core::election_core(const replica_options& options, std::uint64_t seed, hard_state on_disk,
+election_core::election_core(const engine_options& options, std::uint64_t seed, hard_state on_disk,
                              instant now)
     : context_{options}, raft_(seed) {
     raft_.start(std::move(on_disk), now);

@@ -29,7 +29,7 @@ namespace weft {
 class election_core {
 public:
     // `options` are borrowed. `on_disk` is the content of the vote file.
-    election_core(const replica_options& options, std::uint64_t seed, hard_state on_disk,
+    election_core(const engine_options& options, std::uint64_t seed, hard_state on_disk,
                   instant now);
     election_core(const election_core&) = delete;
     election_core& operator=(const election_core&) = delete;

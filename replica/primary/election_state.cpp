@@ -8,7 +8,7 @@
 
 namespace weft {
 
-election_state::election_state(const replica_options& options, history& history,
+election_state::election_state(const engine_options& options, history& history,
                                local_changes& changes, const membership& membership,
                                const peers& peers, const sessions& sessions, const lags& lags,
                                member_registration& member_registration)

@@ -9,7 +9,7 @@
 #include "replica/links/sessions.hpp"
 #include "replica/primary/linked_member.hpp"
 #include "replica/state/primary_copy.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <map>
 #include <optional>
@@ -22,7 +22,7 @@ namespace weft {
 // replicated state. Decides whose consent counts in the bootstrap of a group of voters.
 class election_state {
 public:
-    election_state(const replica_options& options, history& history, local_changes& changes,
+    election_state(const engine_options& options, history& history, local_changes& changes,
                    const membership& membership, const peers& peers, const sessions& sessions,
                    const lags& lags, member_registration& member_registration);
 
@@ -49,7 +49,7 @@ public:
                                              std::uint64_t wall_ms);
 
 private:
-    const replica_options& options_;
+    const engine_options& options_;
     history& history_;
     local_changes& changes_;
     const membership& membership_;

@@ -69,7 +69,7 @@ std::optional<heal_refusal> check_healing(const heal_findings& found) {
 std::optional<heal_refusal> rehearse_healing(const core& device, const state_image& given,
                                              const replica_identity& who, set_aside all,
                                              std::uint64_t wall_ms) {
-    replica_options options = device.basics.options;
+    engine_options options = device.basics.options;
     options.memory.reset();
     options.cache.reset();
     options.blocks.reset();

@@ -1,7 +1,7 @@
 #pragma once
 #include "replica/afresh/void_runs.hpp"
 #include "replica/state/heal_obstacle.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <optional>
 #include <string>

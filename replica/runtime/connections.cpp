@@ -61,7 +61,7 @@ std::size_t connections::open_link::queued_bytes() const {
 connections::connections(std::size_t buffer_bytes_max) : buffer_bytes_max_(buffer_bytes_max) {}
 connections::~connections() = default;
 
-void connections::use_pieces(const env& environment, const replica_options& options) {
+void connections::use_pieces(const env& environment, const engine_options& options) {
     area_ = options.area;
     if (!options.is_common()) return;
     lines_ = std::make_unique<line_context>(line_context{

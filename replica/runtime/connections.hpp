@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/step/event.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 #include "transport/link.hpp"
 
 #include <functional>
@@ -36,7 +36,7 @@ public:
     ~connections();
 
     void set_listener(listener callback) { listener_ = std::move(callback); }
-    void use_pieces(const env& environment, const replica_options& options);
+    void use_pieces(const env& environment, const engine_options& options);
     // Instead, for the links of devices with a member: their bytes are not counted by name.
     void use_pieces_for_devices(const env& environment);
     // Keeps a link, which delivers nothing before `start`.

@@ -31,7 +31,7 @@ bool orders_runs(const effect& what) {
 
 driver::driver(std::unique_ptr<core> decisions, driver_parts parts,
                std::unique_ptr<driver_host> host, std::unique_ptr<area_paging> paging,
-               replica_options options)
+               engine_options options)
     : core_(std::move(decisions)), parts_(std::move(parts)), options_(std::move(options)),
       host_(std::move(host)),
       writes_(*parts_.log, *parts_.identities, parts_.environment.run, parts_.environment.time),

@@ -53,7 +53,7 @@ class driver : public std::enable_shared_from_this<driver> {
 public:
     // `paging` is null with `unlimited_cache`.
     driver(std::unique_ptr<core> decisions, driver_parts parts, std::unique_ptr<driver_host> host,
-           std::unique_ptr<area_paging> paging, replica_options options);
+           std::unique_ptr<area_paging> paging, engine_options options);
     // A closed driver that stands for an area which cannot be opened: every call answers the host's
     // `why_closed`. It borrows the log and the identity of `like`, and never uses them.
     driver(driver& like, std::unique_ptr<driver_host> host, std::string_view area);
@@ -77,6 +77,10 @@ public:
     void abandon();
     // The disk cannot be trusted any more: stops, and answers whoever waits. On the loop.
     void fatal(const error& why);
+    // On the loop, once the replica is open.
+    void set_on_failure(std::function<void(const error&)> callback) {
+        on_failure_ = std::move(callback);
+    }
     // An error if local writes are refused now. Under the lock the answer holds until the change has ended.
     [[nodiscard]] result<void> takes_writes() const;
 
@@ -199,8 +203,9 @@ public:
     // Wraps a callback of the application, so that it is called as `callbacks` does it.
     template <class Outcome>
     [[nodiscard]] std::function<void(Outcome)> outward(std::function<void(Outcome)> callback) {
-        if (caller_waits()) return callback;
-        return [weak = weak_from_this(), callback = std::move(callback)](Outcome what) {
+        return [weak = caller_waits() ? std::weak_ptr<driver>() : weak_from_this(),
+                failure = options_.failure, callback = std::move(callback)](Outcome what) {
+            failure->explain(what);
             auto self = weak.lock();
             // After the close this thread may be the last that has the driver: its loop may be gone.
             if (!self || (self->closed() && !self->shutdown_.is_closing_thread()))
@@ -247,7 +252,7 @@ public:
     [[nodiscard]] run_log& log() { return *parts_.log; }
     [[nodiscard]] env& environment() { return parts_.environment; }
     // As they were at the start. The core has the conflict rules that are in force.
-    [[nodiscard]] const replica_options& options() const { return options_; }
+    [[nodiscard]] const engine_options& options() const { return options_; }
     [[nodiscard]] instant now() { return parts_.environment.time.now(); }
     [[nodiscard]] std::uint64_t wall_ms(); // as in clocks::read_wall_ms
     [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
@@ -289,11 +294,12 @@ private:
     [[nodiscard]] result<void> end();
     [[nodiscard]] std::vector<effect> close_core();
     void stop();
+    void note_failure(const error& why);
     static void refuse_waiters(std::vector<effect>& dropped, const error& why);
 
     std::unique_ptr<core> core_;
     driver_parts parts_;
-    replica_options options_;
+    engine_options options_;
     core_lock lock_;
     std::unique_ptr<driver_host> host_; // it outlives the jobs in `kept_`
     std::atomic<std::uint64_t> log_bytes_{0};
@@ -309,6 +315,7 @@ private:
 
     // On the loop.
     std::vector<std::shared_ptr<void>> kept_;
+    std::function<void(const error&)> on_failure_;
     // Events for subscribers. They wait here while their runs wait for the identity to be stored.
     std::vector<callbacks::event> held_events_;
     // Set while the core waits until at most so many bytes of events are queued for subscribers.

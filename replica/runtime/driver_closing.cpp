@@ -14,12 +14,19 @@ struct ends_at_exit {
     ~ends_at_exit() { shutdown.mark_ended(); }
 };
 
+engine_options options_of_missing_area(const engine_options& member, std::string_view area) {
+    engine_options out({.name = member.name});
+    out.area = area.empty() ? "*" : area;
+    out.failure = member.failure;
+    return out;
+}
+
 } // namespace
 
 driver::driver(driver& like, std::unique_ptr<driver_host> host, std::string_view area)
     : parts_{.environment = like.parts_.environment, .calls = like.parts_.calls},
-      options_{.name = like.options_.name, .area = area.empty() ? "*" : std::string(area)},
-      host_(std::move(host)), writes_(like.writes_, write_order::idle{}) {
+      options_(options_of_missing_area(like.options_, area)), host_(std::move(host)),
+      writes_(like.writes_, write_order::idle{}) {
     core_ = std::make_unique<core>(options_, 0);
     core_->basics.readers.shut();
     shutdown_.mark_closed();
@@ -31,14 +38,14 @@ void driver::throw_unreadable() const { throw unreadable_block(why_closed()); }
 error driver::why_closed() const {
     if (has_failed()) return paging_->failure();
     if (shutdown_.closed() && host_->why_closed) return *host_->why_closed;
-    if (!left_by_fork()) return {errc::closed, "the replica is closed"};
+    if (!left_by_fork()) return options_.failure->why_closed();
     return {errc::closed,
             "this process was made by fork(), and the replica runs only in the process that "
             "opened it; open replicas after the fork"};
 }
 
 result<void> driver::close() {
-    if (shutdown_.closed()) return {};
+    if (shutdown_.closed()) return options_.failure->outcome();
     auto close_failed = [this] {
         fatal(why_closed());
         return fail(why_closed());
@@ -53,7 +60,7 @@ result<void> driver::close() {
     }
     if (has_failed()) return close_failed();
     if (shutdown_.closed())
-        return fail(errc::io_failed, "the disk failed while the areas were closed");
+        return fail(why_closed()); // the disk failed while the areas were closed
     core_->basics.readers.shut();
     shutdown_.begin_close();
     result<void> outcome = end();
@@ -63,6 +70,9 @@ result<void> driver::close() {
     if (!outcome && has_failed() && !is_common() && parts_.on_fatal)
         parts_.on_fatal(outcome.error());
     host_->after_close(outcome);
+    // A full disk is no failure: what was acknowledged is there, and the next start works.
+    if (!outcome && is_common() && outcome.error().code != errc::disk_full)
+        note_failure(outcome.error());
     shutdown_.complete(outcome);
     return outcome;
 }
@@ -76,8 +86,7 @@ void driver::finish(std::function<void(result<void>)> done) {
 }
 
 void driver::finish_now(std::function<void(result<void>)> done, instant began) {
-    if (shutdown_.closed()) return done({});
-    if (has_failed()) return done(close());
+    if (shutdown_.closed() || has_failed()) return done(close());
     if (!shutdown_.request(std::move(done))) return;
     host_->resign(true);
     auto close_soon = [weak = weak_from_this()] {
@@ -186,21 +195,36 @@ void driver::stop() {
     writers_.wake_writers();
 }
 
+// Each area of the member that stops comes here. The first one gives the cause.
+void driver::note_failure(const error& why) {
+    const bool has_remedy = why.detail.ends_with(unreadable_block::remedy);
+    options_.failure->set(
+        has_remedy
+            ? why
+            : error{errc::io_failed,
+                    why.detail + ". The replica has stopped: repair its disk, and open it again"});
+    if (!on_failure_) return;
+    calls().add([callback = std::exchange(on_failure_, {}),
+                 cause = options_.failure->why_closed()] { callback(cause); });
+}
+
 void driver::fatal(const error& why) {
-    // Set before the core closes, so that callers who get the lock after that see it.
     if (shutdown_.closed()) return;
+    // Set before the core closes, so that callers who get the lock after that see it.
+    note_failure(why);
+    const error cause = options_.failure->why_closed();
     core_->basics.readers.shut();
     shutdown_.begin_close();
     ends_at_exit ends{shutdown_};
-    parts_.environment.events.on({severity::error, "replica.stopped", to_string(why)});
+    parts_.environment.events.on({severity::error, "replica.stopped", to_string(cause)});
     host_->resign(true);
     std::vector<effect> rest = close_core();
     stop();
     host_->abandon(why);
     if (paging_) paging_->close();
     // Whoever waits is notified; nothing is logged or sent any more.
-    refuse_waiters(rest, why);
-    shutdown_.answer_waiters(fail(why));
+    refuse_waiters(rest, cause);
+    shutdown_.answer_waiters(fail(cause));
     if (parts_.on_fatal) parts_.on_fatal(why);
 }
 

@@ -29,8 +29,7 @@ struct driver_parts {
     std::unique_ptr<mark_store> marks = {};
     const lazy_check* other_files = nullptr; // of the member, which a start has not read either
     bool disk_full = false; // the identity is not stored yet for lack of space: nothing is written
-    // Called once, on the loop, when the log can no longer be trusted: nothing more is acknowledged, and
-    // the process should stop.
+    // Called once, on the loop, when the log can no longer be trusted. Nothing more is acknowledged.
     std::function<void(const error&)> on_fatal = {};
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "replica/runtime/back_pressure.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <atomic>
 #include <cstdint>

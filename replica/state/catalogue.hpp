@@ -26,7 +26,7 @@ struct listed_member {
     // The changes of the member's old directory that it wrote again under release 0.2.0, after a removal.
     version_vector rewritten;
     std::vector<std::string> stated_also; // its further addresses
-    std::string service_url;              // as in replica_options
+    std::string service_url;              // as in engine_options
 
     // The addresses to dial after `what.url`. An operator's URL overrides them all.
     [[nodiscard]] std::span<const std::string> also() const {

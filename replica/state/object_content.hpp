@@ -44,7 +44,7 @@ namespace weft {
 
 // The items of a text or list.
 [[nodiscard]] inline const sequence& sequence_items_in(const object* there) {
-    static const sequence nothing;
+    static const auto& nothing = *new sequence();
     return there == nullptr ? nothing : there->as<sequence_store>().items();
 }
 

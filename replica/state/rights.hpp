@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/result.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/replica_identity.hpp"
 
 #include <functional>
 #include <set>

@@ -10,7 +10,7 @@ constexpr std::size_t members_without_order = 16;
 child_ref sorted_set_at(std::string_view key) { return {key, {type_kind::sorted_set}}; }
 
 const map_store& members_of(const map_store& root, std::string_view key) {
-    static const map_store none;
+    static const auto& none = *new map_store();
     const object* there = root.children().find(sorted_set_at(key));
     return there == nullptr ? none : there->unhidden().as<map_store>();
 }

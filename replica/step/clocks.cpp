@@ -15,7 +15,7 @@ constexpr std::int64_t held_up_ms_max = limits::silence_ms_max + limits::heartbe
 
 } // namespace
 
-clocks::clocks(const replica_options& options, step_context& step)
+clocks::clocks(const engine_options& options, step_context& step)
     : options_(options), step_(step) {}
 
 void clocks::load(hlc newest, const version_vector& holds) {

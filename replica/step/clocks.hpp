@@ -4,7 +4,7 @@
 #include "clock/member_clocks.hpp"
 #include "clock/wall_correction.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 #include "replica/types/status.hpp"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ namespace weft {
 // whether the clock of this machine is wrong.
 class clocks {
 public:
-    clocks(const replica_options& options, step_context& step);
+    clocks(const engine_options& options, step_context& step);
 
     // Called before the replay if this machine's clock was behind most others in the replica's last run.
     // `own` is the id of that run. Its stamps followed the other clocks, so the replay takes the time from
@@ -94,7 +94,7 @@ private:
     void follow_median();
     void note_correction();
 
-    const replica_options& options_;
+    const engine_options& options_;
     step_context& step_;
 
     hybrid_clock own_;

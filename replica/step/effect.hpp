@@ -6,7 +6,7 @@
 #include "replica/step/detour_end.hpp"
 #include "replica/storage/mark_store.hpp"
 #include "replica/storage/transfer_store.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 #include "replica/types/subscription.hpp"
 #include "transport/message.hpp"
 

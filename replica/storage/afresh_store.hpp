@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/state/state_image.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 #include "replica/types/snapshot_info.hpp"
 
 #include <functional>

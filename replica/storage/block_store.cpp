@@ -3,7 +3,7 @@
 #include "base/check.hpp"
 #include "base/frame.hpp"
 #include "base/unreadable_block.hpp"
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <fmt/format.h>
 
@@ -321,9 +321,9 @@ void block_store::distrust(const file_list& which, bool has_failed) {
     }
 }
 
-paging paging_of(const replica_options& options) { return {options.cache, options.blocks}; }
+paging paging_of(const engine_options& options) { return {options.cache, options.blocks}; }
 
-bool has_checkpoint(const replica_options& member, const std::string& area) {
+bool has_checkpoint(const engine_options& member, const std::string& area) {
     if (!member.blocks) return false;
     block_folder& folder = *member.blocks->folder();
     return folder.open(block_folder::checkpoint_name(folder.prefix_of(area))).has_value();

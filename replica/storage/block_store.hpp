@@ -5,7 +5,7 @@
 
 namespace weft {
 
-struct replica_options;
+struct engine_options;
 
 // The block files of one open area. New blocks are appended to one of them, and those of each branch to
 // another. From any thread, unless noted.
@@ -94,8 +94,8 @@ private:
 };
 
 // The cache and the block files of the open area that has these options.
-[[nodiscard]] paging paging_of(const replica_options& options);
+[[nodiscard]] paging paging_of(const engine_options& options);
 // Whether that area of the member has a checkpoint, which may or may not fit.
-[[nodiscard]] bool has_checkpoint(const replica_options& member, const std::string& area);
+[[nodiscard]] bool has_checkpoint(const engine_options& member, const std::string& area);
 
 } // namespace weft

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/types/options.hpp"
+#include "replica/types/replica_identity.hpp"
 
 #include <functional>
 

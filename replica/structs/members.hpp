@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <stdexcept>
 #include <string>
 #include <utility>
 #include <variant>
@@ -98,7 +97,7 @@ void check_names() {
     } else {
         static const bool is_distinct = struct_codec::has_distinct_names(fields<Struct>::list);
         if (!is_distinct)
-            throw std::invalid_argument(
+            throw_invalid_argument(
                 "two members in weft::fields have the same name, now or formerly");
     }
 }

@@ -13,7 +13,7 @@ namespace weft {
 namespace {
 
 const map_store* fields_in(const object* map) {
-    static const map_store nothing;
+    static const auto& nothing = *new map_store();
     return map == nullptr ? &nothing : &map->as<map_store>();
 }
 
@@ -178,7 +178,7 @@ const stored_fields::entry* stored_fields::container(std::string_view name,
 }
 
 const conflict_index& stored_fields::rules_or_none() const {
-    static const conflict_index none;
+    static const auto& none = *new conflict_index();
     return rules_ == nullptr ? none : *rules_;
 }
 

@@ -149,7 +149,7 @@ bool usual_types::is_plain(const value& content) const {
 }
 
 const usual_types& usual_types::field(std::string_view name) const {
-    static const usual_types none;
+    static const auto& none = *new usual_types();
     auto found = below_.find(name);
     return found == below_.end() ? none : found->second;
 }

@@ -79,7 +79,7 @@ result<void> kept_outline::read_ahead(replica& of) {
     backlog due;
     outline fresh;
     std::uint64_t takes = 0;
-    auto done = of.engine().with_open_core([&](core& c) -> result<void> {
+    auto done = driver_of(of).with_open_core([&](core& c) -> result<void> {
         if (!is_far_behind(c)) return {};
         auto frozen = of.freeze();
         if (!frozen) return fail(frozen.error());
@@ -91,7 +91,7 @@ result<void> kept_outline::read_ahead(replica& of) {
     });
     if (!done || !state) return done;
     if (done = read(state->view(), due, fresh); !done) return done;
-    return of.engine().with_open_core([&](core&) -> result<void> {
+    return driver_of(of).with_open_core([&](core&) -> result<void> {
         if (takes != takes_) return {}; // a transaction could not wait, and has read it all itself
         std::swap(current_, fresh);     // the old one is freed outside the lock
         due_ = {.is_all = false};

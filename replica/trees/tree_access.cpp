@@ -22,7 +22,7 @@ result<std::shared_ptr<kept_outline>> tree_access::outline_in(core& locked) {
 result<std::shared_ptr<replica>> tree_access::prepare() {
     auto open = of_.lock();
     if (!open || touch_feed::is_inside_call(**open)) return open;
-    const auto kept = (*open)->engine().with_open_core([this](core& c) { return outline_in(c); });
+    const auto kept = driver_of(**open).with_open_core([this](core& c) { return outline_in(c); });
     if (!kept) return fail(kept.error());
     if (!(*open)->check_synced()) return open;
     if (auto done = (*kept)->read_ahead(**open); !done) return fail(done.error());
@@ -34,7 +34,7 @@ result<tree_state> tree_access::read(touch_feed* feed) {
     if (!open) return fail(open.error());
     replica& area = **open;
     if (auto alone = area.check_alone(); !alone) return fail(alone.error());
-    return area.engine().with_open_core([&](core& c) -> result<tree_state> {
+    return driver_of(area).with_open_core([&](core& c) -> result<tree_state> {
         const auto records = area.freeze();
         if (!records) return fail(records.error());
         const auto nodes = outline_in(c).and_then([&](const auto& kept) { return kept->now(c); });
@@ -48,8 +48,8 @@ result<tree_state> tree_access::read(touch_feed* feed) {
 result<void> tree_access::write(const edit& change) {
     const auto open = of_.lock();
     if (!open) return fail(open.error());
-    if ((*open)->engine().inside()) {
-        return fail((*open)->engine().refuse_inside(
+    if (driver_of(**open).inside()) {
+        return fail(driver_of(**open).refuse_inside(
             {errc::nested_transaction, "an edit of the tree of '" + prefix_ +
                                            "' inside a transaction or a read: use the open "
                                            "transaction, as in scene.in(t).move(...)"}));
@@ -80,7 +80,7 @@ result<transaction*> tree_access::part_of(transaction& open) const {
     transaction& part = open.area(area_);
     const auto area = of_.lock();
     if (!area) return fail(area.error());
-    if (&(*area)->engine().unlocked_core() == &part.core_) return &part;
+    if (&driver_of(**area).unlocked_core() == &part.core_) return &part;
     return fail(part.failure().value_or(error{
         errc::invalid_argument, "the tree and the transaction belong to different replicas"}));
 }

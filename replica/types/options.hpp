@@ -1,33 +1,24 @@
 #pragma once
 #include "base/compress.hpp"
 #include "base/encryption_key.hpp"
-#include "base/format_level.hpp"
-#include "base/ids.hpp"
 #include "base/limits.hpp"
+#include "base/result.hpp"
 #include "base/store_options.hpp"
 #include "base/tls_files.hpp"
-#include "clock/hlc.hpp"
-#include "clock/version_vector.hpp"
 #include "election/primary_settings.hpp"
 #include "replica/types/cache_status.hpp"
-#include "replica/types/memory_budget.hpp"
 #include "resolve/rules.hpp"
 #include "transport/maker.hpp"
 
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace weft {
-
-class block_store;
-class disk_budget;
-class key_cache;
 
 // When the log is made durable (fdatasync).
 enum class sync_policy : std::uint8_t {
@@ -132,8 +123,6 @@ struct replica_options {
     // partial member, also after a later start without them. {""} names the common area alone. {"*"} makes
     // the member a full one again. A member that never named any is a full one, and holds all areas.
     std::vector<std::string> hold = {};
-    // Set by weft in the options of an area: its name. open_replica refuses it from applications.
-    std::string area = {};
     // Bounds the states of all areas that are in memory, together. Beyond it, writes that add something are
     // refused. So they are where the machine, the cgroup or the process would run out. 0: only there.
     std::uint64_t memory_bytes_max = 0;
@@ -142,8 +131,6 @@ struct replica_options {
     // This is the first member of a new cluster, though it has `peers`, `join` or a used archive. So it
     // awaits no state and no restore. Give this at the first start only: after a lost disk it would be false.
     bool new_cluster = false;
-    // Set by weft.
-    std::shared_ptr<memory_budget> memory = {};
     // The areas whose data goes before that of others on this member's links, in both directions:
     // docs/lines.md. "" is the common area.
     std::vector<std::string> first = {};
@@ -153,8 +140,6 @@ struct replica_options {
     std::map<std::string, transport_maker> transports = {};
     // An HTTP proxy for all links that this member dials over TCP: http://[USER:PASSWORD@]HOST:PORT.
     std::string proxy = {};
-    // Set by weft: see transport::is_private.
-    std::vector<std::string> private_schemes = {};
     // One metered end makes a link metered. A metered member does not vote, and relays only if it must.
     line_kind line = line_kind::unmetered;
     catch_up_policy catch_up = catch_up_policy::automatic;
@@ -172,8 +157,6 @@ struct replica_options {
     bool stands_in = false;
     // Encrypts a new directory, and opens an encrypted one: docs/security.md. Each member has its own key.
     encryption_key dir_key = {};
-    // Set by weft: see disk::key_name.
-    std::string dir_key_name = {};
     // URLs at which this member serves devices: docs/devices.md. Only a full member can.
     std::vector<std::string> listen_devices = {};
     // The file with the secret of these listeners. All members that serve devices have the same.
@@ -184,8 +167,6 @@ struct replica_options {
     // remembers it, and the name and the cluster come from it. `peers` may name other addresses than the
     // invitation does.
     std::string invitation = {};
-    // Set by weft in the options of a device.
-    std::string device_token = {};
     // A partial member or a device fetches an attachment only when somebody reads it: docs/attachments.md.
     bool attachments_on_demand = false;
     // For tests: every step ends with a check of the invariants of sessions and links.
@@ -204,10 +185,6 @@ struct replica_options {
     // The process does little but run this replica, as `weft serve` does. The default of `cache_bytes` is
     // then half of its memory.
     bool is_dedicated = false;
-    // Set by weft.
-    std::shared_ptr<key_cache> cache = {};
-    // Set by weft, for each area.
-    std::shared_ptr<block_store> blocks = {};
     // Further URLs at which other members reach this one, such as a radio beside a LAN. At most
     // limits::further_addresses_max. Others try the first address, and then these in their order.
     std::vector<std::string> advertise_also = {};
@@ -221,10 +198,6 @@ struct replica_options {
     // Writes that add data are refused as soon as the next snapshot would not fit on the disk. Data can then
     // take less than half of the disk, but a small deletion ends the refusal: docs/disk.md.
     bool keep_snapshot_room = false;
-    // Set by weft.
-    std::shared_ptr<disk_budget> disk = {};
-    // Set by weft: the files that a start does not read were all checked within the last day.
-    bool was_checked_lately = false;
     // On loopback, every user of this machine may do everything without a login: at `listen`, and at the
     // servers of weft::serve. Otherwise only the user of this process and root may: docs/security.md.
     bool trust_local_users = false;
@@ -234,73 +207,16 @@ struct replica_options {
     std::optional<primary_settings> primary = {};
     // Where the application's own clients reach this member. All members see it as primary_status::url.
     std::string service_url = {};
+    // Called once, like other callbacks, if the replica stops because its disk has failed. From then on every
+    // call returns this error. Destroy the replica and open it again, or end the program: docs/embedding.md.
+    std::function<void(const error& cause)> on_failure = {};
 
-    // Whether this replica is a device. Meaningful only for the options of an open replica.
-    [[nodiscard]] bool is_device() const { return !device_token.empty(); }
-    // Meaningful only for the options of an open replica.
+    // Whether `hold` makes this a partial member.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }
-    // Whether these are the options of the common area, which has the member's links and clock.
-    [[nodiscard]] bool is_common() const { return area.empty(); }
-    // invalid_argument for a URL of a private scheme.
-    [[nodiscard]] result<void> check_public(std::string_view url) const;
     // Whether it neither votes nor becomes the primary.
     [[nodiscard]] bool observes() const {
         return observer || read_only || is_partial() || line == line_kind::metered;
     }
 };
-
-// The ids that a replica had before, oldest first. Ids that wrote nothing are included, because others may
-// have sent them rights on bounded counters. The replica spends the rights of all but the first `unclaimed`.
-struct earlier_ids {
-    std::vector<replica_id> ids;
-    std::size_t unclaimed = 0;
-
-    // Appends an id. Without `inherits`, it and all ids before it become unclaimed.
-    void add(replica_id before, bool inherits);
-    bool operator==(const earlier_ids&) const = default;
-};
-
-// An operation, and the stamp of its change.
-struct stamped_dot {
-    dot at;
-    hlc stamp;
-
-    bool operator==(const stamped_dot&) const = default;
-};
-
-// Who a replica is in this life of its process.
-struct replica_identity {
-    replica_id id{};
-    replica_id predecessor{}; // the last id before under which it wrote, 0 if none
-    // If set, a start needs a snapshot at this log index or later. That snapshot holds a peer's state, which
-    // is in no log.
-    std::optional<log_index> base = {};
-    // Files that must exist beside this identity, so that a start notices missing ones: the log from
-    // `log_first` on, and these snapshots, oldest first. There may be more.
-    log_index log_first{};
-    std::vector<log_index> snapshots = {};
-    // The first earlier id of which peers have another history; 0 if none.
-    replica_id forked{};
-    earlier_ids earlier = {};
-    // The formats that members read.
-    std::vector<member_format> formats = {};
-    std::vector<std::string> met = {}; // configured peers that answered once, by URL
-    // The replica started empty, and still lacks what its peers had then.
-    bool awaits_state = false;
-    // This machine's clock was behind those of most others, so stamps followed theirs.
-    bool clock_behind = false;
-    // For own ids: the op counter from which on no operation has left this replica.
-    version_vector unsent = {};
-    std::vector<stamped_dot> newest = {}; // as history::newest_stamps
-    bool removed = false;                 // it knows that it was removed
-    // Set if the conflict rules have changed since the start: the log index since which they apply.
-    std::optional<log_index> rules_since = {};
-    std::uint64_t rules_version = 0; // with `rules_since`
-};
-
-// Why a replica with these options cannot tell yet what there is, with the remedy.
-[[nodiscard]] std::string why_awaited(const replica_options& options);
-// The same for replica_status::awaits_restore.
-[[nodiscard]] std::string why_restore_is_awaited(const std::string& member);
 
 } // namespace weft

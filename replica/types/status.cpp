@@ -1,6 +1,6 @@
 #include "replica/types/status.hpp"
 
-#include "replica/types/options.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,7 @@
 #include "server/editors/hub.hpp"
 
+#include "replica/types/engine_options.hpp"
+
 #include <utility>
 
 namespace weft {

@@ -2,6 +2,7 @@
 
 #include "base/descriptors.hpp"
 #include "base/plain_text.hpp"
+#include "base/system/threads.hpp"
 #include "replica/runtime/call_gate.hpp"
 #include "server/editors/limits.hpp"
 #include "server/editors/session.hpp"
@@ -392,7 +393,7 @@ result<std::unique_ptr<editor_server>> editor_server::open(replica& node, places
     owned->url = text.str();
     net::co_spawn(owned->context, owned->accept(), net::detached);
     net::co_spawn(owned->context, owned->tick(), net::detached);
-    owned->thread = std::thread([of = owned.get()] { of->run(); });
+    owned->thread = start_thread([of = owned.get()] { of->run(); });
     return std::unique_ptr<editor_server>(new editor_server(std::move(owned)));
 }
 

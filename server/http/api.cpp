@@ -10,6 +10,7 @@
 #include "replica/api/compact.hpp"
 #include "replica/api/verification.hpp"
 #include "replica/state/shown_objects.hpp"
+#include "replica/types/engine_options.hpp"
 #include "server/http/conflict_json.hpp"
 #include "server/http/device_json.hpp"
 #include "server/http/export_api.hpp"

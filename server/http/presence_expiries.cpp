@@ -1,5 +1,7 @@
 #include "server/http/presence_expiries.hpp"
 
+#include "base/system/threads.hpp"
+
 namespace weft {
 
 result<void> presence_expiries::put(const replica& area, const std::string& name,
@@ -13,7 +15,8 @@ result<void> presence_expiries::put(const replica& area, const std::string& name
     if (!life) return {};
     entries_[{area.area_name(), name}] = {std::move(*kept), clock::now() + *life};
     if (!thread_.joinable())
-        thread_ = std::jthread([this](const std::stop_token& stop) { remove_due(stop); });
+        thread_ =
+            start_thread<std::jthread>([this](const std::stop_token& stop) { remove_due(stop); });
     has_news_ = true;
     changed_.notify_one();
     return {};

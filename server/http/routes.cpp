@@ -13,7 +13,7 @@ using about = route::about;
 using as = access_role;
 
 const std::vector<route>& routes() {
-    static const std::vector<route> all = {
+    static const auto& all = *new std::vector<route>{
         {"GET", "status", 2, as::read, about::cluster, {"area"}},
         {"GET",
          "keys",

@@ -3,6 +3,7 @@
 #include "base/descriptors.hpp"
 #include "base/limits.hpp"
 #include "base/system/paths.hpp"
+#include "base/system/threads.hpp"
 #include "base/unreadable_block.hpp"
 #include "server/http/connection.hpp"
 #include "transport/own_listener.hpp"
@@ -83,10 +84,12 @@ http_server::state::state(api& to, const places& where)
       names(where.names), counted(std::make_shared<buffers>(where.bytes_max, to.buffered_bytes)),
       threaded(where.threads) {
     if (!threaded) return;
-    probe_pool.emplace(1);
-    readers.emplace(limits::http_readers);
-    asker.emplace(1);
-    writer.emplace(1);
+    with_signals_blocked([this] {
+        probe_pool.emplace(1);
+        readers.emplace(limits::http_readers);
+        asker.emplace(1);
+        writer.emplace(1);
+    });
 }
 
 // The socket is open already. This only logs the wait.
@@ -114,8 +117,8 @@ void http_server::state::start() {
     for (auto [at, whose] : {std::pair(tcp.get(), &by_tcp), std::pair(probe.get(), &by_probe)})
         if (whose->missing) net::co_spawn(context, await_address(at, whose), net::detached);
     if (!threaded) return;
-    thread = std::thread([this] { run(context, false); });
-    watching_thread = std::thread([this] { run(watched, false); });
+    thread = start_thread([this] { run(context, false); });
+    watching_thread = start_thread([this] { run(watched, false); });
 }
 
 void http_server::state::run(net::io_context& loop, bool ready_only) {

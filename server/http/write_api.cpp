@@ -217,8 +217,9 @@ void api::import_records(const http_request& request, const reply_function& repl
         shape.comma_numbers = {std::string(*columns)};
     // A client that numbers the lines sends JSON lines.
     if (request.find_parameter("line") && !shape.encoding.empty())
-        return reply(refusal({errc::invalid_argument,
-                              "with line, the body must be UTF-8: leave out line or encoding"}));
+        return reply(
+            refusal({errc::invalid_argument,
+                     "line is for JSON lines in UTF-8, and cannot be combined with encoding"}));
     result<import_outcome> outcome =
         request.find_parameter("line")
             ? import_lines(area_of(request), batch)

@@ -23,6 +23,7 @@ constexpr std::array foreign_formats{
                    0, "packed with xz", "xzcat FILE"},
     foreign_format{"7z\xbc\xaf", 0, "a 7z archive", "7z x -so FILE"},
     foreign_format{"\x04\x22\x4d\x18", 0, "packed with lz4", "lz4cat FILE"},
+    foreign_format{"\x28\xb5\x2f\xfd", 0, "packed with Zstd", "zstdcat FILE"},
     foreign_format{"ustar", 257, "a tar archive", "tar xOf FILE"},
     foreign_format{"SQLite format 3", 0, "an SQLite database",
                    "sqlite3 -json FILE 'select * from TABLE'"},

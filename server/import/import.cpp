@@ -2,6 +2,7 @@
 
 #include "base/bytes.hpp"
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
 #include "crdt/json_scanner.hpp"
 #include "json/exported_object.hpp"
@@ -15,6 +16,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace weft {
 namespace json = boost::json;
@@ -188,6 +190,16 @@ bool by_line(const import_outcome::refused_line& a, const import_outcome::refuse
     return a.line < b.line;
 }
 
+result<std::string> decoded_body(std::string_view body, const std::string& encoding) {
+    auto source = text_source::of(body, "the body", encoding);
+    if (!source) return fail(source.error());
+    text_window whole(std::move(*source));
+    while (whole.more()) {
+    }
+    if (auto good = whole.end(); !good) return fail(good.error());
+    return std::string(whole.rest());
+}
+
 } // namespace
 
 import_outcome import_lines(replica& into, const import_batch& batch) {
@@ -265,13 +277,13 @@ import_outcome import_lines(replica& into, const import_batch& batch) {
     return out;
 }
 
-result<import_outcome> import_text(replica& into, import_batch batch, const record_shape& wanted,
+result<import_outcome> import_text(replica& into, import_batch batch, record_shape wanted,
                                    bool has_key_option) {
     constexpr std::uint64_t no_limit = UINT64_MAX;
-    std::size_t begin = std::min(batch.lines.find_first_not_of(json_blank), batch.lines.size());
-    // Such a body needs no decoding.
-    const bool of_objects = batch.lines.substr(begin).starts_with('{') && wanted.encoding.empty() &&
-                            !batch.lines.substr(0, 2).contains('\0') && is_utf8(batch.lines);
+    const auto text = decoded_body(batch.lines, std::exchange(wanted.encoding, {}));
+    if (!text) return fail(text.error());
+    batch.lines = *text;
+    const bool of_objects = trimmed(batch.lines, json_blank).starts_with('{');
     auto source = record_source::of(batch.lines, "the body", wanted, has_key_option);
     // If no line is a record, import_lines reports the reason for each line.
     bool for_table = !wanted.numbers.empty() || !wanted.comma_numbers.empty();

@@ -73,7 +73,7 @@ struct import_outcome {
 // record_source, and over_limit if the text as JSON lines is longer than a request may be. After an error
 // nothing is written.
 [[nodiscard]] result<import_outcome> import_text(replica& into, import_batch batch,
-                                                 const record_shape& wanted, bool has_key_option);
+                                                 record_shape wanted, bool has_key_option);
 
 // As POST /v1/import answers, and `weft import --json` prints. `whole`: also what is 0 or empty.
 [[nodiscard]] boost::json::object json_of(const import_outcome& outcome, bool whole);

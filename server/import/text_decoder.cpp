@@ -21,7 +21,7 @@ result<text_decoder> text_decoder::open(const std::string& encoding, std::string
     if (reinterpret_cast<std::intptr_t>(opened) == -1) {
         return fail(errc::invalid_argument,
                     "unknown encoding '" + presentable(encoding, 40) +
-                        "': --encoding takes a name such as WINDOWS-1252, UTF-16 or SHIFT_JIS");
+                        "': --encoding takes a name such as WINDOWS-1252, UTF-16LE or CP932");
     }
     out.converter_.reset(opened);
     return out;
@@ -34,16 +34,22 @@ result<void> text_decoder::put(std::string_view raw, bool is_last, std::string& 
     if (!has_begun_ && to.size() > from) {
         has_begun_ = true;
         const std::string_view text = std::string_view(to).substr(from);
-        // UTF-16 without a byte-order mark can be valid UTF-8, but no text begins with a zero byte.
-        const bool has_zero = text.substr(0, 2).contains('\0');
+        const std::size_t mark_size = text.size() - without_byte_order_mark(text).size();
+        if (mark_size == 0 && without_byte_order_mark(raw) != raw) {
+            to.resize(from);
+            return fail(errc::invalid_argument,
+                        file_ + " is marked as UTF-8: leave out --encoding");
+        }
+        // UTF-16 can be valid in other encodings, but no header or record has a zero byte.
+        const bool has_zero = text.substr(0, text.find('\n', 1)).contains('\0');
         is_valid = is_valid && !has_zero;
-        to.erase(from, text.size() - (has_zero ? 0 : without_byte_order_mark(text).size()));
+        to.erase(from, has_zero ? text.size() : mark_size);
     }
     end_lines(to, from, is_last || !is_valid);
     if (is_valid) return {};
     return fail(errc::invalid_argument,
                 file_ + " is not valid " + encoding_ +
-                    " (name its encoding, as in --encoding WINDOWS-1252 or --encoding UTF-16)");
+                    " (name the right one with --encoding, such as WINDOWS-1252 or UTF-16LE)");
 }
 
 // Converts what is pending, except for the beginning of a character at its end. False at an invalid byte.

@@ -8,8 +8,8 @@
 
 namespace weft {
 
-// Turns the bytes of a text file into UTF-8, without a byte-order mark. If the first line ends with a carriage
-// return alone, all carriage returns become newlines.
+// Turns the bytes of a text file into UTF-8, without a byte-order mark. If the first line ends with a
+// carriage return alone, all carriage returns become newlines.
 class text_decoder {
 public:
     // `encoding` is a name that iconv knows; empty means UTF-8. `file` is for messages.

@@ -1,6 +1,7 @@
 #include "server/redis/arguments.hpp"
 
 #include "base/reserved_key.hpp"
+#include "base/system/c_locale.hpp"
 #include "base/whole_characters.hpp"
 #include "server/redis/bounds.hpp"
 
@@ -36,6 +37,7 @@ std::optional<Real> real_by(std::string_view arg, Real (*parse)(const char*, cha
     constexpr std::size_t digits_max = 5'000;
     if (arg.empty() || arg.size() > digits_max || arg[0] <= ' ') return std::nullopt;
     std::string text(arg);
+    const c_locale with_point;
     char* end = nullptr;
     errno = 0;
     Real out = parse(text.c_str(), &end);

@@ -2,9 +2,10 @@
 
 #include "base/limits.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <unordered_map>
 
 namespace weft {
@@ -31,7 +32,7 @@ std::string_view kept_name(redis_call& c, std::string_view raw) {
 } // namespace
 
 const std::vector<const redis_command*>& all_redis_commands() {
-    static const std::vector<const redis_command*> all = [] {
+    static const auto& all = *new auto([] {
         std::vector<const redis_command*> out;
         for (auto group : {connection_commands(), server_commands(), key_commands(),
                            string_commands(), hash_commands(), set_commands(),
@@ -39,17 +40,17 @@ const std::vector<const redis_command*>& all_redis_commands() {
             for (const redis_command& one : group) out.push_back(&one);
         }
         return out;
-    }();
+    }());
     return all;
 }
 
 const redis_command* find_redis_command(std::string_view name) {
     using name_hash = decltype([](std::string_view of) noexcept { return hash_of(of); });
-    static const auto by_name = [] {
+    static const auto& by_name = *new auto([] {
         std::unordered_map<std::string_view, const redis_command*, name_hash> out;
         for (const redis_command* one : all_redis_commands()) out[one->name] = one;
         return out;
-    }();
+    }());
     std::array<char, command_name_bytes_max> lower{};
     if (name.size() > lower.size()) return nullptr;
     std::ranges::transform(name, lower.begin(), [](char c) { return small_letter(c); });
@@ -219,9 +220,7 @@ void add_real(redis_call& c, redis_path where, const child_entry* there, const v
         c.db().add(where, there, static_cast<std::int64_t>(*has), static_cast<std::int64_t>(by));
         return c.out.bulk(std::to_string(static_cast<std::int64_t>(*has + by)));
     }
-    std::array<char, 400> digits{};
-    (void)std::snprintf(digits.data(), digits.size(), "%.17Lf", *has + by);
-    double sum = real_in(digits.data()).value_or(0);
+    double sum = real_in(fmt::format("{:.17f}", *has + by)).value_or(0);
     c.db().raise(where, there, static_cast<double>(*has), sum);
     c.out.bulk(bytes_of(sum, store));
 }

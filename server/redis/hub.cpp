@@ -1,6 +1,7 @@
 #include "server/redis/hub.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/types/engine_options.hpp"
 #include "replica/types/options.hpp"
 #include "server/redis/arguments.hpp"
 #include "server/redis/call.hpp"

@@ -1,4 +1,5 @@
 // The commands of Redis for ranges of a sorted set: by rank, by score, or by the members' bytes.
+#include "base/system/c_locale.hpp"
 #include "server/redis/scores.hpp"
 
 #include <algorithm>
@@ -22,6 +23,7 @@ using range_end = std::function<std::size_t(const score_order&)>;
 range_end end_by_score(std::string_view arg, bool is_upper) {
     bool is_open = arg.starts_with('(');
     std::string text(arg.substr(is_open ? 1 : 0));
+    const c_locale with_point;
     char* end = nullptr;
     double score = std::strtod(text.c_str(), &end);
     if (*end != '\0' || std::isnan(score)) refuse("min or max is not a float");

@@ -4,6 +4,7 @@
 #include "base/limits.hpp"
 #include "base/system/files.hpp"
 #include "base/system/paths.hpp"
+#include "base/system/threads.hpp"
 #include "replica/runtime/call_gate.hpp"
 #include "server/http/api.hpp"
 #include "server/http/entrance.hpp"
@@ -44,8 +45,9 @@ struct redis_server::state {
     // The read buffer that all connections share.
     std::array<char, redis_bounds::own_bytes> arriving = {};
     net::io_context context{1};
-    net::thread_pool aside{redis_bounds::readers};
-    net::thread_pool flushing{1};
+    net::thread_pool aside =
+        with_signals_blocked([] { return net::thread_pool(redis_bounds::readers); });
+    net::thread_pool flushing = with_signals_blocked([] { return net::thread_pool(1); });
     // Acknowledgements may come after the server is gone.
     std::shared_ptr<call_gate> alive = std::make_shared<call_gate>();
     redis_hub hub;
@@ -413,7 +415,7 @@ result<std::unique_ptr<redis_server>> redis_server::open(replica& node, places w
              "the Redis server cannot serve its clients: " + ready.error().detail});
     }
     net::co_spawn(owned->context, owned->poll_clients(), net::detached);
-    owned->thread = std::thread([of = owned.get()] { of->run(); });
+    owned->thread = start_thread([of = owned.get()] { of->run(); });
     return std::unique_ptr<redis_server>(new redis_server(std::move(owned)));
 }
 

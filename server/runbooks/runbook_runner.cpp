@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "base/system/process.hpp"
+#include "base/system/threads.hpp"
 #include "base/thrown_text.hpp"
 #include "json/fields.hpp"
 #include "json/text.hpp"
@@ -166,7 +167,7 @@ private:
                            const std::string& body, std::chrono::seconds patience) {
         auto answer = std::make_shared<std::promise<result<http_reply>>>();
         auto arrives = answer->get_future();
-        std::thread([=] { answer->set_value(ask_http(method, url, body, patience)); }).detach();
+        start_thread([=] { answer->set_value(ask_http(method, url, body, patience)); }).detach();
         while (arrives.wait_for(std::chrono::milliseconds(20)) != std::future_status::ready) {
             if (stop_.stop_requested()) return interrupted();
         }
@@ -177,7 +178,7 @@ private:
     result<std::string> call(const runbook_action& what, const runbook_step& step) {
         std::stop_source ends;
         const std::stop_callback with_role(stop_, [&] { ends.request_stop(); });
-        const std::jthread limit([&](const std::stop_token& returned) {
+        const auto limit = start_thread<std::jthread>([&](const std::stop_token& returned) {
             wait_for_a_moment(returned, step.timeout);
             ends.request_stop();
         });

@@ -541,6 +541,16 @@ static void the_log_comes_through_a_queue(void) {
     OK(weft_close(other));
 }
 
+static void the_queue_of_a_failure_ends_with_a_clean_close(void) {
+    weft_queue* failure;
+    const weft_value* event;
+    OK(weft_when_failed(r, &failure));
+    OK(weft_next(failure, 0, &event));
+    CHECK(event == NULL);
+    OK(weft_close(r));
+    FAILS(weft_next(failure, 0, &event), CLOSED, "closed");
+}
+
 static void a_device_is_invited_and_hears_of_its_revocation(void) {
     weft_replica *device, *area;
     weft_change* change;
@@ -684,6 +694,7 @@ static const struct {
     CASE(records_are_read_written_and_found_by_a_shape),
     CASE(a_wrong_shape_is_refused_with_its_place),
     CASE(the_log_comes_through_a_queue),
+    CASE(the_queue_of_a_failure_ends_with_a_clean_close),
     CASE(a_device_is_invited_and_hears_of_its_revocation),
     CASE(rules_are_stored_for_the_whole_replica),
     CASE(a_resolver_is_named_in_options_and_checked),

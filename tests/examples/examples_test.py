@@ -231,6 +231,9 @@ class Examples(unittest.TestCase):
         for _ in range(2):  # the second run finds the data of the first
             self.assertEqual(self.output("trees"), ["Body", "  Head", "  Arm", "    Hand", "      Camera"])
 
+    def test_event_loop(self):
+        self.assertEqual(self.output("event_loop"), ["sale 1 is on the disk", "sale 2 is on the disk"])
+
     def test_readme(self):
         for _ in range(2):  # the second run finds the data of the first
             self.assertEqual(self.output("readme"), ["Fix the old pump today, 45 minutes"])

@@ -101,7 +101,7 @@ private:
     }
     [[nodiscard]] state_image image() {
         world_.run_ms(10);
-        return member_->engine().with_core([](core& c) { return c.data.history.image(); });
+        return driver_of(*member_).with_core([](core& c) { return c.data.history.image(); });
     }
 
     // Each answer is JSON, and none says that the node has failed.
@@ -183,7 +183,7 @@ private:
     bool offer(const shared_bytes& run, const std::string& device) {
         auto header = read_run_header(run.view);
         if (!header) return false;
-        admission judged = member_->engine().with_core(
+        admission judged = driver_of(*member_).with_core(
             [&](core& c) { return c.data.history.judge(*header, run, device, 10); });
         if (!judged.is_admitted()) return false;
         if (prints_) print(*judged.run);

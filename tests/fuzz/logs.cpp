@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::uint64_t wall_ms = 1'800'000'000'000;
 
-core fresh_core() { return core({.name = "fuzz"}, 1); }
+core fresh_core() { return core(engine_options({.name = "fuzz"}), 1); }
 
 // What a process needs to open a log, on a directory with one file in it.
 struct machine {

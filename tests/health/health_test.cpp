@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(a_loop_that_is_stuck_is_not_alive_and_says_so_from_another_
     BOOST_TEST(r.how.alive().has_value());
     BOOST_TEST(r.how.report().ready());
     std::promise<void> go_on;
-    r.node->engine().run().post([stays = go_on.get_future().share()] { stays.wait(); });
+    driver_of(*r.node).run().post([stays = go_on.get_future().share()] { stays.wait(); });
     running::wait_until([&] { return !r.how.alive(); });
     BOOST_TEST(!r.how.report().ready());
     BOOST_TEST(r.how.metrics().find("weft_alive 0\n") != std::string::npos);

@@ -69,8 +69,8 @@ class Downloads(Case):
         node = Node(self, "a")
         shutil.copy(WEFT, self.place)
         (self.place / "table").write_bytes("id,price\n1,5 €\n".encode("cp1252"))
-        subprocess.run(["unshare", *["--map-root-user"] * (os.geteuid() != 0), f"--root={self.place}", "/weft", "import",
-                        "/table", "--dir", "/a", "--encoding", "WINDOWS-1252"], check=True, capture_output=True)
+        subprocess.run(["unshare", *["--map-root-user"] * (os.geteuid() != 0), f"--root={self.place}", "/weft",
+                        "import", "/table", "--dir", "/a", "--encoding", "CP1252"], check=True, capture_output=True)
         self.assertEqual(node.value("1"), {"id": 1, "price": "5 €"})
 
     def test_a_c_program_needs_only_the_archive(self):

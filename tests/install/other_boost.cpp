@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <string>
 #include <thread>
+#include <weft/asio.hpp>
 #include <weft/weft.hpp>
 
 namespace net = boost::asio;
@@ -48,7 +49,16 @@ int main(int, char** arguments) {
     if (!oslo) return 3;
 
     auto change = (*oslo)->transact([](weft::transaction& t) { t.counter("visits").increment(3); });
-    if (!change || !change->wait(weft::ack_level::majority(), 10'000)) return 4;
+    if (!change) return 4;
+    net::io_context loop;
+    bool is_stored = false;
+    auto store = [&]() -> net::awaitable<void> {
+        const auto wait = weft::acknowledged(*change, weft::ack_level::majority());
+        is_stored = (co_await wait.async(net::use_awaitable)).has_value();
+    };
+    net::co_spawn(loop, store, net::detached);
+    loop.run();
+    if (!is_stored) return 4;
     if (line_through_sockets() != "hello") return 5;
     std::printf("Boost %d: %lld\n", BOOST_VERSION,
                 static_cast<long long>(*(*berlin)->counter("visits").read()));

@@ -69,6 +69,16 @@ build_against_installed() {
     runs "pkg-config, precompiled" "$expected" "${installed[@]}" "$folder/app"
 
     new_app find_package CMakeLists.txt cmake
+    # A library that is linked after weft has a header with the name of one of weft's.
+    mkdir "$folder/other"
+    echo '#define OTHER_VERSION 7' >"$folder/other/version.hpp"
+    printf '#include <version.hpp>\nint other_version = OTHER_VERSION;\n' >"$folder/other.cpp"
+    cat >>"$folder/CMakeLists.txt" <<END
+add_library(other INTERFACE IMPORTED)
+set_target_properties(other PROPERTIES INTERFACE_INCLUDE_DIRECTORIES $folder/other)
+add_library(with_other OBJECT other.cpp)
+target_link_libraries(with_other weft::weft other)
+END
     quietly "${installed[@]}" cmake -S "$folder" -B "$folder/build"
     quietly cmake --build "$folder/build"
     runs "find_package" "$expected" "${installed[@]}" "$folder/build/app"

@@ -6,6 +6,7 @@ import base64
 import json
 import os
 import re
+import resource
 import subprocess
 
 from program import DATA, Case, Node, eventually, main
@@ -25,6 +26,18 @@ def deletions(first, count):
 
 def disk_check(node):
     return node.http("GET", "/v1/health")[1]["checks"]["disk"][0]
+
+
+class Failure(Case):
+    def test_the_node_exits_with_an_error_and_has_all_at_its_next_start(self):
+        node = Node(self, "a")
+        node.do("set", "kept", "1")
+        resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, (1, 1))
+        refused = node.weft("set", "lost", "1")
+        self.assertEqual(refused.returncode, DATA)
+        self.assertIn("io_failed", refused.err)
+        self.assertEqual(node.reap(), DATA)
+        self.assertEqual(node.start().value("kept"), 1)
 
 
 class Compaction(Case):

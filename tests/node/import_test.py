@@ -50,11 +50,12 @@ class Files(Case):
             self.check(b"\xef\xbb\xbf" + text.encode())
             for encoding in ("utf-16", "utf-16-le", "utf-16-be"):
                 self.check(text.encode(encoding), "--encoding", encoding.replace("16-", "16"))
+            self.assertEqual(self.node.http("POST", "/v1/import", text.encode())[1], {"applied": 3, "errors": []})
         for encoding in ("UTF-16", "UTF-16BE"):
             self.check(("\ufeff" + LINES).encode("utf-16-be"), "--encoding", encoding)
 
     def test_a_table_is_the_same_in_each_encoding(self):
-        table, people = "id;Größe;Preis\r\nä;süß;5 €\r\n", [{"id": "ä", "Größe": "süß", "Preis": "5 €"}]
+        table, people = "id;Größe;Währung\r\nä;süß;€\r\n", [{"id": "ä", "Größe": "süß", "Währung": "€"}]
         for encoding in ("utf-8", "utf-16", "windows-1252", "iso-8859-15"):
             self.check(table.encode(encoding), "--encoding", encoding, people=people)
             self.check(gzip.compress(table.encode(encoding)), "--encoding", encoding, people=people)
@@ -87,6 +88,10 @@ class Files(Case):
         self.told(b"id,name\n1,Ann\n2,Jos\xe9\n", "after line 2")
         self.told("id,name\n1,é".encode()[:-1], "is not valid UTF-8")
         self.told(b"id,name\n1,\x81\n", "is not valid cp1252", options=["--encoding", "cp1252"])
+        self.told("\ufeffname,id\nZoë,1\n", "marked as UTF-8", options=["--encoding", "cp1252"])
+        self.told("name,id\nZoë,1\n".encode("utf-16"), "is not valid cp1252", options=["--encoding", "cp1252"])
+        self.told("имя,id\nЗоя,1\n".encode("utf-16le"), "is not valid UTF-8")
+        self.assertIn("Zstd", str(self.node.http("POST", "/v1/import?encoding=cp1252", b"\x28\xb5\x2f\xfd,id\n1,2")))
         self.told(LINES, "unknown encoding 'klingon'", options=["--encoding", "klingon"])
         self.assertEqual(self.node.do("keys"), "")
         # Far into a file, the records before the invalid byte stay.
@@ -214,6 +219,10 @@ class Files(Case):
             self.assertEqual(self.node.do("keys"), keys, text[:40])
             for key in keys.split():
                 self.node.do("delete", key)
+
+    def test_the_fractions_of_mongodb_are_kept(self):
+        self.bring('{"id":1,"price":{"$numberDouble":"19.99"},"at":{"$date":"1970-01-01T00:00:06.789Z"}}')
+        self.assertEqual(self.node.value("1"), {"id": 1, "price": 19.99, "at": {"time": 6789}})
 
     def test_the_arrays_of_mongodb_hold_plain_values(self):
         record = {"_id": {"$oid": "a1"}, "to": [{"$oid": "b2"}], "at": [{"$date": {"$numberLong": "5"}}],
@@ -399,7 +408,7 @@ class Files(Case):
     def test_packed_files_with_padding(self):
         packed = gzip.compress(LINES.encode())
         self.check(packed + b"\0" * 512)
-        self.check(packed[:0] + gzip.compress(LINES.encode("utf-16")))
+        self.check(gzip.compress(LINES.encode("utf-16")), "--encoding", "UTF-16")
 
 
 if __name__ == "__main__":

@@ -38,6 +38,33 @@ def test_a_write_that_has_returned_outlives_its_process():
     """) == {f"order:{n}": n for n in range(20)}
 
 
+@pytest.mark.skipif(ON_WINDOWS, reason="it finds the log in /proc")
+def test_a_failed_disk_stops_the_replica_and_not_the_interpreter():
+    assert run("""
+        import logging, pathlib, queue
+        r.close()
+        failures = queue.SimpleQueue()
+        r = weft.open("a", stop_wait_s=0, log_level="error", on_failure=failures.put)
+        logging.disable()
+        r["kept"] = 1
+        changes = r.watch("other")
+        for one in list(pathlib.Path("/proc/self/fd").iterdir()):
+            if one.exists() and one.resolve().parent == pathlib.Path("a").resolve() and "log" in one.resolve().name:
+                os.dup2(os.open(os.devnull, os.O_RDONLY), int(one.name))
+        causes = []
+        for call in (lambda: r.counter("n").increment(), lambda: r["kept"], changes.next, r.close):
+            try:
+                call()
+            except weft.OperationalError as why:
+                causes.append(why)
+        causes.append(failures.get())
+        assert len(causes) == 5 and {why.code for why in causes} == {"io_failed"}, causes
+        assert failures.empty()
+        weft.open("a", log_level="error", on_failure=failures.put).close()
+        assert failures.empty()
+    """) == {"kept": 1}
+
+
 def test_threads_meet_in_transactions():
     assert run("""
         sys.setswitchinterval(1e-5)

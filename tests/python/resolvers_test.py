@@ -1,5 +1,7 @@
 """Resolvers in Python, and beside those of C and C++."""
+import contextvars
 import dataclasses
+import decimal
 import gc
 import json
 import os
@@ -59,6 +61,24 @@ def contested():
 
 def five_and_eighty(a, b):
     a["task:1"], b["task:1"] = 5, 80
+
+
+def test_each_call_computes_in_the_context_of_open(contested):
+    margin = contextvars.ContextVar("margin", default=0)
+
+    @weft.resolver("mean", int)
+    def mean(siblings):
+        made = round(decimal.Decimal(sum(one.value for one in siblings)) / 2, 0) + margin.get()
+        decimal.getcontext().rounding = decimal.ROUND_DOWN  # no later call may notice that
+        return int(made)
+
+    with decimal.localcontext() as arithmetic:
+        arithmetic.rounding = decimal.ROUND_HALF_UP
+        margin.set(100)
+        a, other = contested(mean, five_and_eighty)
+        a["task:2"], other.r["task:2"] = 1, 4
+        other.meet()
+        assert (a["task:1"], a["task:2"], arithmetic.rounding) == (143, 103, decimal.ROUND_HALF_UP)
 
 
 @pytest.mark.skipif(ON_WINDOWS, reason="its programs are not built there")

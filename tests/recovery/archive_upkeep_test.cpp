@@ -118,7 +118,8 @@ BOOST_AUTO_TEST_CASE(the_archive_is_two_intervals_behind_at_most) {
     for (int i = 0; i < 80; ++i) {
         for (host* one : {&gw, &plain, &s.hub}) add_to(*one, "n");
         s.run_ms(500);
-        if (i > 20) BOOST_TEST(s.hub->engine().wall_ms() - s.archive_of_hub().complete_ms < 9'500U);
+        if (i > 20)
+            BOOST_TEST(driver_of(*s.hub).wall_ms() - s.archive_of_hub().complete_ms < 9'500U);
     }
 }
 
@@ -133,7 +134,7 @@ BOOST_DATA_TEST_CASE(a_state_that_comes_leaves_a_named_gap,
     s.cut("hub", "gw");
     move_log_on(s, gw, area);
     s.network().heal_all();
-    std::uint64_t healed_ms = s.hub->engine().wall_ms();
+    std::uint64_t healed_ms = driver_of(*s.hub).wall_ms();
     s.run_ms(90'000);
     BOOST_TEST(s.archive_of_hub().complete_ms > healed_ms);
     BOOST_TEST(s.archive_of_hub().gaps.size() == 1U);
@@ -211,7 +212,7 @@ BOOST_AUTO_TEST_CASE(what_the_archive_has_only_as_a_state_is_named_and_does_not_
     s.add_in(s.hub, "billing");
     must_be(s.backup(s.hub, {}));
     s.run_ms(3'000);
-    std::uint64_t now_ms = s.hub->engine().wall_ms();
+    std::uint64_t now_ms = driver_of(*s.hub).wall_ms();
     for (std::uint64_t at_ms : {now_ms, now_ms + 2 * expiry_wait_ms})
         must_be(expire(*s.store.open(), 0, 1, at_ms, false));
     BOOST_TEST(s.count_in(s.restored({}), "billing") == 8);

@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(changes_that_a_silent_store_does_not_take_end_the_backup) {
     BOOST_REQUIRE(world.back_up(one).has_value());
     add_to(one, "visits");
     std::optional<result<backup_status>> made;
-    auto engine = host_of(one->engine()).port().shared();
+    auto engine = host_of(driver_of(*one)).port().shared();
     engine->run().post([&] {
         begin_backup(engine, "sim", {.kind = backup_kind::incremental},
                      [&](result<backup_status> done) { made = std::move(done); });

@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(each_moment_and_backup_outlives_the_merges) {
     }
     must_be(s.backup(s.hub, {}));
     s.run_ms(3'000);
-    std::uint64_t now_ms = s.hub->engine().wall_ms();
+    std::uint64_t now_ms = driver_of(*s.hub).wall_ms();
     s.hub.kill(false);
     must_be(expire(*s.store.open(), now_ms - *parse_time(times[4], now_ms), 1, now_ms, false));
     must_be(expire(*s.store.open(), now_ms - *parse_time(times[4], now_ms) + 2 * expiry_wait_ms, 1,

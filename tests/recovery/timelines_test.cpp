@@ -76,14 +76,14 @@ struct forking_office : archiving_office {
         archive_status now = *must_be(where->status()).archive;
         BOOST_TEST(now.error == "");
         BOOST_TEST(now.missing.empty());
-        BOOST_TEST(now.complete_ms + 70'000 > where->engine().wall_ms());
+        BOOST_TEST(now.complete_ms + 70'000 > driver_of(*where).wall_ms());
     }
     void expire_all() {
         unpack_parcels();
         for (int i = 0; i < 2; ++i) {
             must_be(backup(hub, {}));
             run_ms(3'700'000);
-            must_be(expire(*store.open(), 0, 1, hub->engine().wall_ms(), false));
+            must_be(expire(*store.open(), 0, 1, driver_of(*hub).wall_ms(), false));
         }
     }
 };
@@ -210,13 +210,13 @@ BOOST_DATA_TEST_CASE(a_branch_whose_runs_have_expired_is_found_in_its_backup,
     auto content = s.store.objects.extract(note);
     BOOST_TEST((s.refusal_of("latest").code == errc::dot_reused));
     must_be(s.store.open()->put(note, as_bytes("damaged")));
-    BOOST_TEST(!expire(*s.store.open(), 0, 1, s.hub->engine().wall_ms(), true));
+    BOOST_TEST(!expire(*s.store.open(), 0, 1, driver_of(*s.hub).wall_ms(), true));
     s.store.objects.erase(note);
     s.store.objects.insert(std::move(content));
 
     must_be(s.backup(s.hub, {}));
     s.run_ms(3'000);
-    must_be(expire(*s.store.open(), 0, 1, s.hub->engine().wall_ms(), false));
+    must_be(expire(*s.store.open(), 0, 1, driver_of(*s.hub).wall_ms(), false));
     auto whole = s.store.open();
     auto objects = open_area_objects(*whole, area);
     archive_reader left = must_be(archive_reader::open(*objects));

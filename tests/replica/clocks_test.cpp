@@ -10,7 +10,7 @@ namespace {
 struct clock_of_one {
     static constexpr std::uint64_t here_ms = 1'800'000'000'000;
     static constexpr std::uint64_t far_ms = here_ms + 10 * limits::clock_drift_ms_max;
-    replica_options options{.name = "a"};
+    engine_options options{{.name = "a"}};
     step_context step;
     clocks own{options, step};
 

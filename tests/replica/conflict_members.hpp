@@ -34,8 +34,10 @@ struct contender {
     subscription_id watch; // the lines of `told`
 
     contender(const std::string& name, std::uint64_t id, rules all = {}, std::string region = {})
-        : decisions({.name = name, .region = std::move(region), .conflict_rules = std::move(all)},
-                    id) {
+        : decisions(
+              engine_options(
+                  {.name = name, .region = std::move(region), .conflict_rules = std::move(all)}),
+              id) {
         decisions.start({replica_id{id}, {}, {}}, {}, now);
         watch = *decisions.subscribe_conflicts([this](const conflict_event& e) {
             std::string line(to_string(e.happened));

@@ -22,7 +22,7 @@ struct engine {
     log_index logged{}; // all that the steps so far asked to append
 
     explicit engine(replica_options options = {.name = "a"})
-        : engine(std::make_unique<core>(std::move(options), 1)) {
+        : engine(std::make_unique<core>(engine_options(std::move(options)), 1)) {
         decisions.start({replica_id{10}, {}, {}}, {}, now);
     }
     explicit engine(std::unique_ptr<core> started) : owned(std::move(started)), decisions(*owned) {}

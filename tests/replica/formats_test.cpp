@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(a_member_accepts_that_a_later_release_does_not_count_it) {
 }
 
 BOOST_AUTO_TEST_CASE(what_was_known_survives_a_restart) {
-    core again({.name = "a"}, 1);
+    core again(engine_options({.name = "a"}), 1);
     again.start(
         {.id = replica_id{10},
          .formats = {{"away", format_level, 1}, {"old", 1, 7}, {"readers that dial a", 1, 1}}},

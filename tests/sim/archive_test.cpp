@@ -75,7 +75,7 @@ BOOST_DATA_TEST_CASE(listed_moments_restore_to_what_there_was, few_seeds, seed) 
         world.store.unreachable = random.chance(world.store.unreachable ? 0.9 : 0.02);
         if (where.up() && random.chance(0.02)) {
             auto kind = static_cast<backup_kind>(random.below(3));
-            auto engine = host_of(where->engine()).port().shared();
+            auto engine = host_of(driver_of(*where)).port().shared();
             engine->run().post([engine, kind] {
                 begin_backup(engine, "sim", {.kind = kind}, [](const result<backup_status>&) {});
             });
@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(a_cluster_that_lost_all_machines_comes_back) {
     story::start(a);
     story::start(b);
     world.expect_equal();
-    auto now = a->engine().with_core([](core& c) { return of_users(read_all(c.state())); });
+    auto now = driver_of(*a).with_core([](core& c) { return of_users(read_all(c.state())); });
     std::string differs = difference(before, now);
     BOOST_TEST(differs.empty(), differs);
     // It owns the rights on bounded counters.
@@ -211,7 +211,8 @@ BOOST_AUTO_TEST_CASE(a_directory_that_is_half_restored_does_not_start) {
         b.replace_directory(std::move(directory));
         auto started = b.start();
         if (started) {
-            bool is_whole = b->engine().with_core([](core& c) { return c.state().objects() > 0; });
+            bool is_whole =
+                driver_of(*b).with_core([](core& c) { return c.state().objects() > 0; });
             BOOST_TEST((is_whole || !something), "operation " << at);
             b.kill(false);
         } else {

@@ -278,7 +278,7 @@ BOOST_AUTO_TEST_CASE(a_member_without_the_bytes_ends_its_search_after_a_restart)
     must_be(gateway->area("site").lww_register<std::string>("copy").set(what.text()));
     BOOST_TEST(s.collect("site").freed == 1U);
     {
-        const auto upload = local_member_of(gateway->engine()).attachments().pin();
+        const auto upload = local_member_of(driver_of(*gateway)).attachments().pin();
         s.network().heal_all();
         s.run_ms(30'000); // an upload puts the search off
         BOOST_TEST_REQUIRE(status_at(gateway, "site", what).size == 0U);

@@ -60,7 +60,7 @@ struct archived_world : story {
 
     result<backup_status> back_up(host& from, const backup_options& options = {}) {
         std::optional<result<backup_status>> made;
-        auto engine = host_of(from->engine()).port().shared();
+        auto engine = host_of(driver_of(*from)).port().shared();
         engine->run().post([&, engine] {
             begin_backup(engine, "sim", options,
                          [&](result<backup_status> done) { made = std::move(done); });

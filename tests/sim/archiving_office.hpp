@@ -54,7 +54,7 @@ struct archiving_office : member_story {
     // A time that lies well between what was written before and what is written after.
     std::string now() {
         run_ms(2'500);
-        std::string out = time_text(hub->engine().wall_ms());
+        std::string out = time_text(driver_of(*hub).wall_ms());
         run_ms(2'500);
         return out;
     }

@@ -77,7 +77,7 @@ BOOST_DATA_TEST_CASE(a_complete_time_lacks_no_area, boost::unit_test::data::xran
     for (int turn = 0; turn < 120; ++turn) {
         std::string area = "a" + std::to_string(random.below(6));
         s.add_in(s.hub, area);
-        written.emplace_back(s.hub->engine().wall_ms(), area);
+        written.emplace_back(driver_of(*s.hub).wall_ms(), area);
         s.run_ms(random.between(50, 400));
         s.store.unreachable = random.chance(s.store.unreachable ? 0.7 : 0.03);
         if (!random.chance(0.03)) continue;
@@ -176,7 +176,7 @@ BOOST_AUTO_TEST_CASE(a_backup_is_not_as_old_as_a_resting_common_area) {
     add_to(s.hub, "n");
     s.run_ms(60'000);
     s.add_in(s.hub, "a");
-    std::uint64_t asked_ms = s.hub->engine().wall_ms();
+    std::uint64_t asked_ms = driver_of(*s.hub).wall_ms();
     BOOST_TEST(must_be(s.backup(s.hub, {})).moment_ms >= asked_ms);
 }
 
@@ -190,7 +190,7 @@ BOOST_AUTO_TEST_CASE(expiry_keeps_the_areas_of_the_backups_that_stay) {
     s.add_in(s.hub, "a");
     must_be(s.backup(s.hub, {.name = "own"}, "a"));
     s.run_ms(3'000);
-    std::uint64_t now_ms = s.hub->engine().wall_ms();
+    std::uint64_t now_ms = driver_of(*s.hub).wall_ms();
     s.hub.kill(false);
     auto store = s.store.open();
     std::string part = s.objects_at("areas/a/backups/").front();

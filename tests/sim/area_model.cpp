@@ -76,7 +76,7 @@ std::string tell_writes(const write_set& some) {
 
 area_content content_of(replica& area) {
     area_content out;
-    bool sealed = area.engine().with_core([&](core& c) {
+    bool sealed = driver_of(area).with_core([&](core& c) {
         state_view now = c.view();
         state_view whole{now.objects, now.self, now.conflicts, now.rights};
         view_access access(whole);

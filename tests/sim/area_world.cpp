@@ -558,7 +558,7 @@ void area_world::release(std::size_t index, std::size_t area, std::int64_t timeo
         on_news(index);
     };
     at(index)->release(model_.name(area), timeout_ms, answer);
-    at(index)->engine().run().post([&h] { h.refuses = h.is == tenure::releasing; });
+    driver_of(*at(index)).run().post([&h] { h.refuses = h.is == tenure::releasing; });
 }
 
 // The area has left the member, so an office has on its disk all that the member had.

@@ -207,7 +207,7 @@ void area_world::watch(const joint_change& change, random_generator& random) {
     if (!opened) return;
     // It changes with each state transfer, and a transfer may bring one part alone.
     auto base = [area = opened->get()] {
-        return area->engine().with_core([](core& c) {
+        return driver_of(*area).with_core([](core& c) {
             const history& kept = c.data.history; // two transfers in a row have one base
             return std::pair(kept.base(),
                              kept.base() == kept.tail().end() ? kept.floor() : version_vector());
@@ -407,8 +407,8 @@ std::string area_world::unrest_in_window() {
         auto listed = at(index)->areas();
         for (const area_status& area : *listed) {
             if (!area.open || (devices_ && devices_->waits_in(area.name))) continue;
-            const char* use =
-                why_in_use(ties_of(at(index)->engine()).all->engine_of(area.name)->unlocked_core());
+            const char* use = why_in_use(
+                ties_of(driver_of(*at(index))).all->engine_of(area.name)->unlocked_core());
             if (use != nullptr && !forks_.empty() &&
                 std::string_view(use) == "void changes are listed")
                 continue;

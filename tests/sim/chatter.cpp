@@ -20,7 +20,7 @@ chatter::speaker* chatter::speaker_at(host& one, const std::string& area) {
     fresh->number = ++speakers_made_;
     fresh->machine = &one;
     fresh->area = area;
-    fresh->engine = (*opened)->engine().weak_from_this();
+    fresh->engine = driver_of(**opened).weak_from_this();
     speaker* at = fresh.get();
     auto seen = (*opened)->on_presence([this, at](const auto& now) { on_presence(*at, now); });
     auto heard = (*opened)->on_message("*", [this, at](const auto& got) { on_message(*at, got); });

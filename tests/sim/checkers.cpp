@@ -201,7 +201,7 @@ problems check_equal(const hosts& all) {
                           " have equal vectors and other digests");
         }
         state_digest whole =
-            (*one)->engine().with_core([](core& c) { return reference_digest(c.state()); });
+            driver_of(**one).with_core([](core& c) { return reference_digest(c.state()); });
         if (whole != one->digest()) {
             out.push_back(one->name() + " has the digest " + to_string(one->digest()) +
                           ", and its state makes " + to_string(whole));
@@ -221,7 +221,7 @@ problems check_conflicts(const hosts& all) {
     problems out;
     using found = std::map<conflict_index::place, open_conflict>;
     auto of = [](const host& one) {
-        return one->engine().with_core([](core& c) { return c.conflicts().all(); });
+        return driver_of(*one).with_core([](core& c) { return c.conflicts().all(); });
     };
     auto compare = [&](const found& mine, const found& theirs, const std::string& who) {
         for (const auto& [where, there] : mine) {
@@ -243,7 +243,7 @@ problems check_conflicts(const hosts& all) {
         found here = of(*one);
         compare(here, first, one->name() + " and " + all[0]->name());
         // As if it had just been loaded.
-        found fresh = (*one)->engine().with_core([](core& c) {
+        found fresh = driver_of(**one).with_core([](core& c) {
             conflict_index again = c.conflicts().of_same_rules();
             conflict_index::outcome unused;
             again.rebuild(c.state(), 1, unused);
@@ -256,7 +256,7 @@ problems check_conflicts(const hosts& all) {
 
 problems check_decisions(const host& one, std::span<const audit_entry> trail) {
     problems out;
-    auto [open, rules] = one->engine().with_core(
+    auto [open, rules] = driver_of(*one).with_core(
         [](core& c) { return std::pair(c.conflicts().all(), c.conflicts().rules().version()); });
     std::set<std::array<std::uint64_t, 2>> known;
     // A bound is decided when it is crossed, and when writes of somebody else come to stand beside others.

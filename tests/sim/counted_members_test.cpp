@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(a_new_member_does_not_try_all_absent_ones_before_it_serves)
         std::ranges::copy(writes_of(name, {{}, {}, n < 2 ? 1U : 10U}, false),
                           std::back_inserter(writes));
     }
-    must(first->engine().with_core([&](core& c) {
+    must(driver_of(*first).with_core([&](core& c) {
         return c.data.changes.make(first->wall_ms(), [&] {
             return c.common->member_registration.write_catalogue(writes);
         });

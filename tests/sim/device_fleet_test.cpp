@@ -99,12 +99,12 @@ BOOST_AUTO_TEST_CASE(past_writers_add_no_bytes_to_a_write_and_digests_are_compar
     add_past_writers(limits::device_writers_many + 1);
     (void)bytes_of_a_write(); // this one names them all as its causes
     BOOST_TEST(bytes_of_a_write() < alone);
-    tab->area("a").engine().with_core([](core& c) {
+    driver_of(tab->area("a")).with_core([](core& c) {
         const peer_entry& member = c.links.peers[*c.links.peers.named("hub")];
         BOOST_TEST((member.digest.compared > c.basics.step.now.after_ms(-3'000) &&
                     !member.digest.mismatch));
     });
-    hub->area("a").engine().with_core([](core& c) {
+    driver_of(hub->area("a")).with_core([](core& c) {
         BOOST_TEST(c.links.devices->table().vector_bytes() ==
                    2 * c.applied().size() * sizeof(version_vector::entry));
     });
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(past_writers_add_no_bytes_to_a_write_and_digests_are_compar
 BOOST_AUTO_TEST_CASE(a_device_waits_without_blame_while_the_member_lacks_memory) {
     replica area = hub->area("a");
     auto set_budget = [&](std::uint64_t bytes) {
-        area.engine().with_core([&](core& c) { c.basics.options.buffer_bytes_max = bytes; });
+        driver_of(area).with_core([&](core& c) { c.basics.options.buffer_bytes_max = bytes; });
     };
     set_budget(limits::log_tail_bytes_max + 5);
     add_in(tab, "a");

@@ -261,8 +261,9 @@ BOOST_AUTO_TEST_CASE(a_power_cut_or_a_reset_in_the_middle_loses_and_doubles_noth
         s.lose_hub();
         s.wait_until(
             [&] {
-                return s.ada->area("a").engine().with_core(
-                    [](core& c) { return c.links.forks.mends(); });
+                return driver_of(s.ada->area("a")).with_core([](core& c) {
+                    return c.links.forks.mends();
+                });
             },
             60'000);
         s.run_ms(after_ms);

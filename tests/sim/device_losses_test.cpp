@@ -171,7 +171,7 @@ BOOST_AUTO_TEST_CASE(a_device_that_waits_for_a_reset_falls_quiet) {
     s.expect_wait(tab, "a", "--accept-loss");
     s.run_ms(2 * limits::area_idle_ms);
     auto channel = [&] {
-        return tab->area("a").engine().with_core([](core& c) {
+        return driver_of(tab->area("a")).with_core([](core& c) {
             return c.links.sessions.size() == 1 ? c.links.sessions.begin()->second.opened.ns : -1;
         });
     };

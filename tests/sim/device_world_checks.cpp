@@ -52,7 +52,7 @@ void device_world::check_events() {
                         one->name() + " reports " + std::string(event.what) + ": " + event.text);
         }
     }
-    auto wild = (*members_.front())->area(roaming_liar::own_area).engine().with_core([](core& c) {
+    auto wild = driver_of((*members_.front())->area(roaming_liar::own_area)).with_core([](core& c) {
         std::uint64_t out = 0;
         for (const auto& e : c.applied().entries())
             out += c.data.history.member_of(e.replica) == "device/liar" ? e.counter : 0;

@@ -10,8 +10,9 @@ errc refusal_of(const result<void>& outcome) {
 }
 
 bool has_own_changes(host& device, std::string_view area) {
-    return device->area(area).engine().with_core(
-        [](core& c) { return !c.data.history.known_of(c.name()).empty(); });
+    return driver_of(device->area(area)).with_core([](core& c) {
+        return !c.data.history.known_of(c.name()).empty();
+    });
 }
 
 } // namespace

@@ -10,7 +10,7 @@
 namespace weft::sim {
 
 inline state_image frozen_at(host& one) {
-    return one->engine().with_core([](core& c) {
+    return driver_of(*one).with_core([](core& c) {
         (void)c.state();
         c.data.history.seal();
         return c.data.history.image();

@@ -96,12 +96,12 @@ struct electing : member_story {
             std::int64_t ends_ms = std::min(now_ms() + takes_ms, end_of(programs[on.name()]));
             programs[on.name()] = {0, ends_ms, false, 0};
             timeline().at(timeline().now().after_ms(takes_ms), [&on, id, life] {
-                if (!on.up() || on->engine().closed() || on->id() != life) return;
-                local_member_of(on->engine()).election().jobs().ended(*id);
-                local_member_of(on->engine()).election().jobs_changed();
+                if (!on.up() || driver_of(*on).closed() || on->id() != life) return;
+                local_member_of(driver_of(*on)).election().jobs().ended(*id);
+                local_member_of(driver_of(*on)).election().jobs_changed();
             });
         };
-        *id = local_member_of(on->engine()).election().jobs().add(std::move(job));
+        *id = local_member_of(driver_of(*on)).election().jobs().add(std::move(job));
     }
     [[nodiscard]] std::int64_t end_of(const program& one) const {
         return one.runs ? one.until_ms + one.stop_ms : one.ends_ms;

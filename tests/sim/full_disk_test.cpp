@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(
         s.start(a);
         BOOST_REQUIRE(a->lww_register<std::string>("k").set(letters_of(6'000, run)));
         largest_log_bytes = std::max(largest_log_bytes, a->status()->log_bytes_since_snapshot);
-        BOOST_REQUIRE(outcome_in<void>(s, [&](const auto& done) { a->engine().finish(done); }));
+        BOOST_REQUIRE(outcome_in<void>(s, [&](const auto& done) { driver_of(*a).finish(done); }));
         a.kill(false);
     }
     BOOST_TEST(reported(a, "snapshot.given_up", "keeps growing"));

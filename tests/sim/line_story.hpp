@@ -45,7 +45,7 @@ struct line_story : member_story {
         return archiving_office::count_in(where, area);
     }
     static std::size_t detours_at(host& one) {
-        return local_member_of(one->engine()).detours().size();
+        return local_member_of(driver_of(*one)).detours().size();
     }
     result<void> enable_primary() {
         return awaited_in<void>(*this,
@@ -63,7 +63,7 @@ struct line_story : member_story {
     }
     // How many rows of increments the register "sum" keeps.
     static std::size_t sum_rows(host& where, std::string_view area) {
-        return where->area(area).engine().with_core([](core& c) -> std::size_t {
+        return driver_of(where->area(area)).with_core([](core& c) -> std::size_t {
             const std::string_view key = "sum";
             const object* there = c.state().find({&key, 1}, {type_kind::lww_register});
             return there->summed() == nullptr ? 0 : there->summed()->rows().size();

@@ -51,7 +51,7 @@ struct relay_story : member_story {
         for (std::size_t place = 0; place < dials.size(); place += 2)
             shape.links.push_back(dials[place]);
         // Past the check of plans, which refuses a partial member as the only way.
-        BOOST_REQUIRE(at(names.front())->engine().with_core([&](core& c) {
+        BOOST_REQUIRE(driver_of(*at(names.front())).with_core([&](core& c) {
             return c.data.changes.make(at(names.front())->wall_ms(), [&] {
                 return c.common->member_registration.write_catalogue(writes_of(shape));
             });
@@ -90,7 +90,7 @@ struct relay_story : member_story {
         return out.value_or(result<void>());
     }
     std::size_t records_at(const std::string& name) {
-        return at(name)->engine().with_core(
+        return driver_of(*at(name)).with_core(
             [](core& c) { return c.common->map_exchange.map().records().size(); });
     }
 

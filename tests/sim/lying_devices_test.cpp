@@ -213,7 +213,7 @@ std::vector<lie> lies_about_areas() {
             frame("terms", true, device_terms{"write *\n", {}}),
             {"a run", false,
              [](liar_story& s) {
-                 shared_bytes run = s.hub->area("wages").engine().with_core([](core& c) {
+                 shared_bytes run = driver_of(s.hub->area("wages")).with_core([](core& c) {
                      return c.data.history.tail().at(previous(c.data.history.tail().end())).bytes;
                  });
                  s.liar.open("prices");

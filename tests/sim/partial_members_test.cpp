@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(an_operator_makes_no_partial_member_a_hub_a_voter_or_a_full
 BOOST_AUTO_TEST_CASE(a_list_of_full_members_says_nothing_about_partial_ones) {
     member_story s;
     s.join_all({"a", "b"});
-    s.at("a")->engine().with_core([](core& c) {
+    driver_of(*s.at("a")).with_core([](core& c) {
         for (const listed_member& one : c.links.membership.listed().members)
             BOOST_TEST((!one.stated.partial && !one.stated.observer));
     });

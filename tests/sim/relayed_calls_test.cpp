@@ -99,8 +99,9 @@ std::string passes_files_and_expiry(line_story& s, area_name area) {
     must_be(s.a()->wait_for_peer("z", peer_wait::until_it_has_all));
     const std::size_t size = must_be(read_in(s, s.z(), area, file, 10'000)).size();
     s.run_ms(10'000);
-    return words_of(size, s.z()->area(area).engine().with_core(
-                              [](core& c) { return c.state().expiries().size(); }));
+    return words_of(size, driver_of(s.z()->area(area)).with_core([](core& c) {
+        return c.state().expiries().size();
+    }));
 }
 
 std::string claims(line_story& s, area_name area) {
@@ -215,7 +216,7 @@ BOOST_AUTO_TEST_CASE(each_call_has_the_same_result_at_one_hop_and_at_three_in_ea
         for (const auto& [hops, names] :
              {std::pair(1U, line{"z", "a", "b", "c"}), {3U, line{"a", "b", "c", "z"}}}) {
             line_story s(names, kind, [](replica_options& its) { its.observer = its.name == "c"; });
-            BOOST_TEST(s.a()->engine().unlocked_core().links.peers.reach.find("z")->way.hops ==
+            BOOST_TEST(driver_of(*s.a()).unlocked_core().links.peers.reach.find("z")->way.hops ==
                        hops);
             for (const relayed_call& call : all_relayed_calls) {
                 for (const char* area : {"", "site"}) {

@@ -55,7 +55,8 @@ std::string at(std::uint64_t unix_ms) {
 
 // What users read, without who wrote it when.
 readings read_by_users(const host& where) {
-    readings out = of_users(where->engine().with_core([](core& c) { return read_all(c.state()); }));
+    readings out =
+        of_users(driver_of(*where).with_core([](core& c) { return read_all(c.state()); }));
     static const std::regex writes(R"([0-9a-f]{16}:\d+( \S+Z\+\d+)?)");
     for (auto& [name, content] : out) content = std::regex_replace(content, writes, "");
     return out;
@@ -203,7 +204,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_revert_goes_on) {
         a.kill(false);
         BOOST_REQUIRE(b->counter("c0").increment(5)); // meanwhile
         story::start(a);
-        bool goes_on = a->engine().with_core(
+        bool goes_on = driver_of(*a).with_core(
             [](core& c) { return read_revert_record(c.state()).has_value(); });
         went_on += goes_on ? 1 : 0;
         if (goes_on) {
@@ -289,7 +290,7 @@ BOOST_AUTO_TEST_CASE(one_runs_at_a_time_in_a_cluster) {
     story::start(a); // it learns that its own was forgotten
     world.run_ms(5'000);
     world.expect_equal();
-    BOOST_TEST(!b->engine().with_core([](core& c) { return read_revert_record(c.state()); }));
+    BOOST_TEST(!driver_of(*b).with_core([](core& c) { return read_revert_record(c.state()); }));
 }
 
 // The past is in the archive where the log does not reach back so far.

@@ -15,7 +15,7 @@ constexpr std::size_t overheard_max = 200;
 std::vector<origin_state> heads_at(host& member, const std::string& area) {
     auto opened = member.up() ? member->open_area(area) : fail(errc::closed, "");
     if (!opened) return {};
-    return (*opened)->engine().with_core([](core& c) { return c.data.history.heads(); });
+    return driver_of(**opened).with_core([](core& c) { return c.data.history.heads(); });
 }
 
 bool liar_may_read(std::string_view area) {

@@ -243,7 +243,7 @@ sparse_world::host_pairs sparse_world::wanted_links() const {
     host_pairs out;
     for (const auto& one : world_.all()) {
         if (!one->up()) continue;
-        (*one)->engine().with_core([&](core& c) {
+        driver_of(**one).with_core([&](core& c) {
             for (const peer_entry& p : c.links.peers) {
                 if (p.session && p.plan.should_link) out.emplace(one->name(), p.name);
             }

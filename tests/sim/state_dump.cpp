@@ -61,7 +61,7 @@ std::string dump_of_core(core& c) {
 std::string dump_of(host& one, const std::optional<std::string>& only_area) {
     if (!one.active()) return one.name() + " is down, paused or without its disk\n";
     std::string out = one.name() + "\n";
-    area_set& areas = *ties_of(one->engine()).all;
+    area_set& areas = *ties_of(driver_of(*one)).all;
     if (const auto all = local_member_of(areas).work().count_all()) {
         for (const obstacle& each : all->obstacles)
             out += fmt::format("  {}{}: {}\n", to_string(each.state),

@@ -632,7 +632,7 @@ BOOST_AUTO_TEST_CASE(of_a_large_state_subscribers_are_told_a_slice_at_a_time) {
         if (change.first.counter > 0) return;
         BOOST_TEST(change.objects.size() <= limits::state_keys_per_event_max);
         for (const object_change& o : change.objects) told.push_back(o.key);
-        when.push_back(b->engine().now());
+        when.push_back(driver_of(*b).now());
     });
     BOOST_REQUIRE(subscribed.has_value());
     s.wait_until([&] { return told.size() == keys; });

@@ -163,7 +163,7 @@ BOOST_AUTO_TEST_CASE(the_archive_has_the_concurrent_writes_that_have_left_the_lo
         s.add_in(s.hub, "");
         s.run_ms(200);
     }
-    BOOST_REQUIRE(s.hub->engine().log().floor().covers(wrong));
+    BOOST_REQUIRE(driver_of(*s.hub).log().floor().covers(wrong));
     must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
     s.expect_twins();
 }

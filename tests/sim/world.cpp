@@ -175,8 +175,8 @@ void world::start(std::size_t index) {
     auto started = one.start();
     if (started && !m.rotten.empty()) {
         if (std::ranges::count(ids_, one->id()) == 0) ids_.push_back(one->id());
-        for (lazy_check* files : std::array<lazy_check*, 2>{&one->engine().log(),
-                                                            &ties_of(one->engine()).all->store()}) {
+        for (lazy_check* files : std::array<lazy_check*, 2>{
+                 &driver_of(*one).log(), &ties_of(driver_of(*one)).all->store()}) {
             while (started && files->has_unchecked()) started = files->check_some(4'096);
             if (auto damage = files->found_damage()) started = fail(*damage);
         }
@@ -241,7 +241,7 @@ namespace {
 // Its given peers, or without a list all whose changes it has, if those are more.
 std::size_t members_known_to(host& one) {
     std::set<std::string> writers{one.options().name};
-    one->engine().with_core([&](core& c) {
+    driver_of(*one).with_core([&](core& c) {
         if (c.links.membership.has_list()) return;
         for (const auto& [id, known] : c.data.history.origins()) {
             if (!is_device_name(known.who.member)) writers.insert(known.who.member);
@@ -522,7 +522,7 @@ void world::check() {
     state_digest before = cluster_.all()[0]->digest();
     auto ahead = [](host& one) {
         hlc newest =
-            one->engine().with_core([](core& c) { return c.data.history.image().header.newest; });
+            driver_of(*one).with_core([](core& c) { return c.data.history.image().header.newest; });
         return newest.ms() > one->wall_ms() + limits::clock_drift_ms_max;
     };
     for (std::size_t i = 0; i < machines_.size(); ++i) {

@@ -187,8 +187,9 @@ BOOST_AUTO_TEST_CASE(changes_wait_for_the_quota_of_ids) {
     s.set_quota({.ids = 1});
     s.add_in(s.tab, "a");
     s.expect_confirmed(1);
-    s.tab->area("a").engine().with_core(
-        [](core& c) { c.links.forks.take_new_id("a test", false); });
+    driver_of(s.tab->area("a")).with_core([](core& c) {
+        c.links.forks.take_new_id("a test", false);
+    });
     s.add_in(s.tab, "a");
     s.expect_wait(errc::over_limit, "--max-ids");
     s.set_quota({});
@@ -328,7 +329,7 @@ BOOST_AUTO_TEST_CASE(an_empty_area_stays_synced) {
     writer_story s;
     s.run_ms(2'000);
     std::optional<result<void>> answer;
-    driver& area = s.tab->open_area("a").value()->engine();
+    driver& area = driver_of(*s.tab->open_area("a").value());
     area.with_core([&](core& c) {
         c.wait_for_peer({c.links.peers.named("hub")}, peer_wait::until_it_gave_all, area.now(),
                         area.now().after_ms(3'000),
@@ -565,7 +566,7 @@ BOOST_AUTO_TEST_CASE(many_removes_of_one_map_are_not_admitted) {
 BOOST_AUTO_TEST_CASE(a_device_that_holds_the_member_up_is_shut_out_until_it_is_allowed) {
     forger_story s;
     std::int64_t step_ns = 1'100'000'000;
-    s.hub->area("tab").engine().with_core([&](core& c) {
+    driver_of(s.hub->area("tab")).with_core([&](core& c) {
         c.links.devices->table().begin()->second.device->commons->processor_ns =
             [&step_ns, used_ns = std::int64_t{0}]() mutable { return used_ns += step_ns; };
     });
@@ -586,7 +587,7 @@ BOOST_AUTO_TEST_CASE(the_time_to_unpack_its_keys_does_not_shut_a_device_out) {
     s.add_in(s.tab, "a");
     s.expect_confirmed(1);
     for (host* member : {&s.hub, &s.other}) {
-        (*member)->area("a").engine().with_core([](core& c) {
+        driver_of((*member)->area("a")).with_core([](core& c) {
             if (!c.links.devices || c.links.devices->table().size() == 0) return;
             c.links.devices->table().begin()->second.device->commons->processor_ns =
                 [&c] { // over 1 s a thaw

@@ -1,5 +1,6 @@
 #include "transport/adapter/stream_opening.hpp"
 
+#include "base/system/threads.hpp"
 #include "transport/adapter/adopted_stream.hpp"
 #include "transport/registry.hpp"
 
@@ -68,7 +69,7 @@ stream_opening::stream_opening(asio_loop& run, const own_streams& source, const 
     if (source.more.open_async) {
         call();
     } else {
-        thread_ = std::thread(std::move(call));
+        thread_ = start_thread(std::move(call));
     }
 }
 

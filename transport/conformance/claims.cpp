@@ -492,7 +492,7 @@ struct claim {
 #define CLAIM(function)                                                                            \
     claim { #function, function }
 const std::vector<claim>& claims() {
-    static const std::vector<claim> all{
+    static const auto& all = *new std::vector<claim>{
         CLAIM(frames_arrive_in_order_each_once_both_ways),
         CLAIM(frames_from_none_to_the_largest_arrive),
         CLAIM(many_small_frames_cross_both_ways),

@@ -1,5 +1,6 @@
 #include "base/base64.cpp"
 #include "base/bytes.cpp"
+#include "base/bytes_text.cpp"
 #include "base/check.cpp"
 #include "base/codec.cpp"
 #include "base/compress.cpp"

@@ -18,3 +18,4 @@
 #include "base/system/linux/socket_users.cpp"
 #include "base/system/linux/sockets.cpp"
 #include "base/system/linux/streams.cpp"
+#include "base/system/linux/thread_settings.cpp"

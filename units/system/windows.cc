@@ -11,3 +11,4 @@
 #include "base/system/windows/rights.cpp"
 #include "base/system/windows/socket_users.cpp"
 #include "base/system/windows/sockets.cpp"
+#include "base/system/windows/thread_settings.cpp"

@@ -2,6 +2,7 @@
 #include "base/descriptors.hpp"
 #include "base/plain_text.hpp"
 #include "base/system/process.hpp"
+#include "base/system/threads.hpp"
 
 #include <algorithm>
 #include <array>
@@ -122,7 +123,7 @@ running_program::start(std::vector<std::string> words, int stream, const std::st
         return fail(errc::unreachable,
                     "'" + words.front() + "' cannot be run: " + std::strerror(failed));
     ::fcntl(out->errors_, F_SETFL, O_NONBLOCK);
-    std::thread([out] { out->watch(); }).detach();
+    start_thread([out] { out->watch(); }).detach();
     return out;
 }
 

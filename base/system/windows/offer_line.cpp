@@ -1,4 +1,5 @@
 #include "base/system/process.hpp"
+#include "base/system/threads.hpp"
 #include "base/system/windows/calls.hpp"
 
 #include <chrono>
@@ -26,7 +27,7 @@ void write_text(HANDLE to, const std::string& text) {
 class line_writer {
 public:
     explicit line_writer(int to) {
-        std::thread([this, to] { work(to); }).detach();
+        start_thread([this, to] { work(to); }).detach();
     }
 
     void offer(std::string_view line) {

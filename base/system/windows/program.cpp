@@ -1,5 +1,6 @@
 // The arguments, the console and the signals of the program.
 #include "base/system/process.hpp"
+#include "base/system/threads.hpp"
 #include "base/system/windows/calls.hpp"
 #include "base/whole_characters.hpp"
 
@@ -147,7 +148,7 @@ void hold_signals() {
     holds_stops = true;
     ::SetConsoleCtrlHandler(on_console_event, TRUE);
     static std::once_flag has_window;
-    std::call_once(has_window, [] { std::thread(await_end_of_session).detach(); });
+    std::call_once(has_window, [] { start_thread(await_end_of_session).detach(); });
 }
 
 process_signal await_signal(std::chrono::nanoseconds most) {

@@ -379,7 +379,7 @@ BOOST_AUTO_TEST_CASE(who_writes_faster_than_the_log_waits_for_it) {
     auto r = here.open("a", {}, {}, {.packed = codec::none});
     // Holds up the loop, as a slow disk or a long callback does.
     std::promise<void> released;
-    r->engine().run().post([until = released.get_future().share()] { until.wait(); });
+    driver_of(*r).run().post([until = released.get_future().share()] { until.wait(); });
     constexpr std::size_t value_bytes = 1U << 20U;
     constexpr int values = 60;
     std::atomic<int> written = 0;

@@ -39,7 +39,7 @@ BOOST_AUTO_TEST_CASE(an_entry_is_written_again_only_when_it_changes) {
 
 // Its directory may be a copy of one that runs.
 BOOST_AUTO_TEST_CASE(a_replica_that_wrote_before_its_start_writes_by_itself_only_after_a_while) {
-    core again({.name = "a", .peers = {"test:b"}}, 1);
+    core again(engine_options({.name = "a", .peers = {"test:b"}}), 1);
     shared_bytes run = run_of(replica_id{10});
     BOOST_REQUIRE(again.data.history.replay(run, wall_ms));
     engine a(again);

@@ -11,7 +11,7 @@ struct claiming_engine : engine {
     static constexpr replica_id earlier{9};
 
     claiming_engine()
-        : engine(std::make_unique<core>(replica_options{.name = "a", .peers = {"test:b"}}, 1)) {
+        : engine(std::make_unique<core>(engine_options({.name = "a", .peers = {"test:b"}}), 1)) {
         decisions.start({.id = replica_id{10}, .earlier = {{earlier}, 1}}, {}, now);
         opens(wire, hello_of("b", replica_id{20}), peer_id{0});
     }

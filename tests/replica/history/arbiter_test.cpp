@@ -8,7 +8,7 @@ using namespace weft;
 namespace {
 
 struct arbiter_of_one {
-    basic_parts basics{{.name = "a"}, 1};
+    basic_parts basics{engine_options({.name = "a"}), 1};
     own_ids ids{basics.step, basics.readers};
     arbiter judge{basics.options, basics.step,        basics.readers,
                   basics.clocks,  basics.subscribers, ids};

@@ -24,7 +24,7 @@ BOOST_AUTO_TEST_SUITE(history_test)
 // Else the next Hello, which states them all, could not be encoded; nor could the log be replayed.
 BOOST_AUTO_TEST_CASE(the_bound_of_ids_holds_for_ones_own_fresh_id_too) {
     for (std::size_t left : {0U, 1U}) {
-        core decisions{{.name = "a"}, 1};
+        core decisions{engine_options({.name = "a"}), 1};
         BOOST_REQUIRE(
             decisions.data.history.load(made_by(limits::vector_entries_max - left), wall_ms));
         decisions.start({replica_id{10}, {}, {}}, {}, instant{1});
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(the_bound_of_ids_holds_for_ones_own_fresh_id_too) {
                 sent += encode_message(out->what).size();
         }
         BOOST_TEST(sent > 0U);
-        core again{{.name = "a"}, 1};
+        core again{engine_options({.name = "a"}), 1};
         BOOST_TEST(again.data.history.load(a.decisions.data.history.image(), wall_ms).has_value());
     }
 }
@@ -120,7 +120,7 @@ BOOST_AUTO_TEST_CASE(a_run_that_is_kept_does_not_keep_its_frame) {
 }
 
 BOOST_AUTO_TEST_CASE(a_replayed_log_does_not_keep_its_segments) {
-    core decisions{{.name = "a"}, 1};
+    core decisions{engine_options({.name = "a"}), 1};
     shared_bytes run = run_of(replica_id{30});
     bytes segment(1U << 20U);
     std::copy(run.view.begin(), run.view.end(), segment.begin());

@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(an_empty_replica_awaits_a_state_until_it_has_met_a_peer) {
 
 BOOST_AUTO_TEST_CASE(a_state_is_awaited_over_restarts) {
     for (bool awaited : {true, false}) {
-        core again({.name = "a", .peers = {"test:b"}}, 1);
+        core again(engine_options({.name = "a", .peers = {"test:b"}}), 1);
         BOOST_REQUIRE(again.data.history.replay(run_of(replica_id{10}), wall_ms));
         replica_identity who{replica_id{10}};
         who.awaits_state = awaited;

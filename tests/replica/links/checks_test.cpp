@@ -50,7 +50,7 @@ state_image state_of_keys(int keys, std::optional<int> wrong = {}) {
 std::unique_ptr<core> started(const std::string& name, replica_id id,
                               const std::optional<state_image>& from) {
     auto out =
-        std::make_unique<core>(replica_options{.name = name}, static_cast<std::uint64_t>(id));
+        std::make_unique<core>(engine_options({.name = name}), static_cast<std::uint64_t>(id));
     if (from) BOOST_REQUIRE(out->data.history.load(*from, wall_ms));
     out->start({id, {}, {}}, {}, instant{1'000'000'000});
     return out;

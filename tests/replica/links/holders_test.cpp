@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(the_log_is_kept_for_an_archive_as_for_a_member) {
 }
 
 BOOST_AUTO_TEST_CASE(after_a_start_the_log_is_kept_a_while_for_a_member_that_wrote) {
-    core again({.name = "a"}, 1);
+    core again(engine_options({.name = "a"}), 1);
     BOOST_REQUIRE(again.data.history.replay(run_of(replica_id{30}), wall_ms));
     engine a(again);
     again.start({replica_id{10}}, {}, a.now);

@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(what_is_served_at_all_addresses_is_reached_on_the_same_host
 }
 
 BOOST_AUTO_TEST_CASE(a_member_asks_one_that_can_answer) {
-    core started({.name = "a"}, 1);
+    core started(engine_options({.name = "a"}), 1);
     started.links.addresses.is_reached_at(listens({"tcp://0.0.0.0:7411"}));
     started.start({replica_id{10}, {}, {}}, {}, instant{1'000'000'000});
     engine a(started);
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(a_member_asks_one_that_can_answer) {
 
 BOOST_AUTO_TEST_CASE(who_lost_a_link_with_another_machine_asks_again_though_a_local_one_stays) {
     constexpr session_id local{2};
-    core started({.name = "a"}, 1);
+    core started(engine_options({.name = "a"}), 1);
     started.links.addresses.is_reached_at(listens({"tcp://0.0.0.0:7411"}));
     started.start({replica_id{10}, {}, {}}, {}, instant{1'000'000'000});
     engine a(started);
@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(who_lost_a_link_with_another_machine_asks_again_though_a_lo
 }
 
 BOOST_AUTO_TEST_CASE(who_is_told_that_nobody_reaches_it_says_once_what_to_do) {
-    core started({.name = "a"}, 1);
+    core started(engine_options({.name = "a"}), 1);
     started.links.addresses.is_reached_at(listens({"tcp://0.0.0.0:7411"}));
     started.start({replica_id{10}, {}, {}}, {}, instant{1'000'000'000});
     engine a(started);

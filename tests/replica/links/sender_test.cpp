@@ -11,7 +11,7 @@ namespace {
 // An engine that replayed its log, and the log. What it holds in memory ends where it started: everything
 // before is read from the disk.
 std::pair<std::unique_ptr<core>, std::vector<shared_bytes>> far_behind() {
-    auto decisions = std::make_unique<core>(replica_options{.name = "a"}, 1);
+    auto decisions = std::make_unique<core>(engine_options({.name = "a"}), 1);
     std::vector<shared_bytes> log;
     run_hash previous{};
     std::size_t size = 0;
@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_peer_that_got_the_rest_from_others_is_done_with_an_empty_
         previous = hash_of(log.back().view);
         BOOST_REQUIRE(before.decisions.data.history.replay(log.back(), wall_ms));
     }
-    core loaded{{.name = "a"}, 1};
+    core loaded{engine_options({.name = "a"}), 1};
     BOOST_REQUIRE(loaded.data.history.load(before.decisions.data.history.image(), wall_ms));
     loaded.start({replica_id{10}, {}, {}}, {}, before.now);
     BOOST_REQUIRE((loaded.data.history.tail().begin() == log_index{3} &&

@@ -94,7 +94,7 @@ struct elected_member {
         return answers.size() == 1 && !answers[0] && answers[0].error().code == code;
     }
 
-    replica_options options{.name = "a"};
+    engine_options options{{.name = "a"}};
     election_readings readings{.now = instant{}.after_ms(1'000), .wall_ms = start_wall_ms};
     election_core election{options, 1, hard_state{0, own_id, 0, {}, {}}, readings.now};
     cluster_view view;

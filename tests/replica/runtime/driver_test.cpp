@@ -68,7 +68,7 @@ struct lone_driver {
 
     lone_driver() {
         env environment{loop, random, files, loop, events};
-        const replica_options options{.name = "a"};
+        const engine_options options{{.name = "a"}};
         auto decisions = std::make_unique<core>(options, 1);
         decisions->start({replica_id{10}, {}, {}}, {}, loop.now());
         auto stub = std::make_unique<stub_host>(calls);

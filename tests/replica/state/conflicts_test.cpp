@@ -488,7 +488,8 @@ BOOST_AUTO_TEST_CASE(a_replay_finds_the_same_conflicts_and_decisions) {
         p.b.writes(sets("k", 10 * i));
         p.sync();
     }
-    core again({.name = "berlin", .conflict_rules = p.a.decisions.conflicts().rules()}, 1);
+    core again(
+        engine_options({.name = "berlin", .conflict_rules = p.a.decisions.conflicts().rules()}), 1);
     for (std::size_t i = 0; i < p.a.runs.size(); ++i) {
         BOOST_REQUIRE(again.data.history.replay(p.a.runs[i], 5));
         if (i % 2 == 1) {
@@ -527,7 +528,7 @@ BOOST_AUTO_TEST_CASE(a_replay_under_changed_rules_records_only_what_is_decided_n
     auto other = rules_of({of_key("n", "min"), of_key("k", "min")});
     auto started = [&](std::optional<log_index> since, std::vector<audit_entry>& replayed) {
         auto again =
-            std::make_unique<core>(replica_options{.name = "berlin", .conflict_rules = other}, 1);
+            std::make_unique<core>(engine_options({.name = "berlin", .conflict_rules = other}), 1);
         again->data.arbiter.had_rules_since(since);
         for (const shared_bytes& run : log) BOOST_REQUIRE(again->data.history.replay(run, 5));
         again->start({replica_id{10}, {}, {}}, {}, p.a.now);
@@ -576,7 +577,8 @@ BOOST_AUTO_TEST_CASE(a_loaded_state_has_its_conflicts) {
         return t.mv_register("k").set("b");
     });
     p.sync();
-    core again({.name = "berlin", .conflict_rules = p.a.decisions.conflicts().rules()}, 1);
+    core again(
+        engine_options({.name = "berlin", .conflict_rules = p.a.decisions.conflicts().rules()}), 1);
     BOOST_REQUIRE(again.data.history.load(p.a.decisions.data.history.image(), p.a.wall_ms));
     BOOST_REQUIRE_EQUAL(again.conflicts().all().size(), 3);
     BOOST_TEST(again.conflicts().waiting() == 2);

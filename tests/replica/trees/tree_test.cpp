@@ -406,7 +406,7 @@ BOOST_AUTO_TEST_CASE(a_feed_keeps_its_area_open) {
 
 BOOST_AUTO_TEST_CASE(an_outline_outlives_its_last_handle_for_a_while_and_keeps_no_area_open) {
     auto with_followers = [&](auto use) {
-        return hub->engine().with_core(
+        return driver_of(*hub).with_core(
             [&](core& c) { return use(c.basics.subscribers.following()); });
     };
     hub->tree<part>("n:").insert("n:P", {}).value();
