@@ -43,12 +43,14 @@ result<void> text_decoder::put(std::string_view raw, bool is_last, std::string& 
         // UTF-16 can be valid in other encodings, but no header or record has a zero byte.
         const bool has_zero = text.substr(0, text.find('\n', 1)).contains('\0');
         is_valid = is_valid && !has_zero;
+        if (has_zero) converted_bytes_ = 0;
         to.erase(from, has_zero ? text.size() : mark_size);
     }
     end_lines(to, from, is_last || !is_valid);
     if (is_valid) return {};
     return fail(errc::invalid_argument,
-                file_ + " is not valid " + encoding_ +
+                file_ + " is not valid " + encoding_ + " at byte " +
+                    std::to_string(converted_bytes_ + 1) +
                     " (name the right one with --encoding, such as WINDOWS-1252 or UTF-16LE)");
 }
 
@@ -68,6 +70,7 @@ bool text_decoder::convert(bool is_last, std::string& to) {
     };
     int reason = E2BIG;
     while (reason == E2BIG) reason = step(&next);
+    converted_bytes_ += pending_.size() - left;
     pending_.erase(0, pending_.size() - left);
     return is_last ? reason == 0 && step(nullptr) == 0 : reason != EILSEQ;
 }

@@ -31,6 +31,7 @@ private:
     std::string encoding_;
     std::string file_;
     std::string pending_; // bytes that are not converted yet
+    std::uint64_t converted_bytes_ = 0;
     bool has_begun_ = false;
     enum class line_ends : std::uint8_t { unknown, after_return, newlines, returns };
     line_ends line_ends_ = line_ends::unknown; // after_return: the first one is held back

@@ -64,8 +64,8 @@ class Commands(Case):
         latin.write_bytes(b'{"id":1,"name":"M\xfcller"}\n')
         outcome = self.node.weft("import", latin)
         self.assertEqual(outcome.returncode, DATA)
-        self.assertIn("not UTF-8 at byte", outcome.err)
-        self.assertIn("iconv", outcome.err)
+        self.assertIn("not valid UTF-8 at byte 18", outcome.err)
+        self.assertIn("--encoding", outcome.err)
 
     def test_a_json_array_or_object_is_one_value_as_it_is_written(self):
         written = r'{"b":[59.910,10.75,1e400],"a":1E5,"b":9400111899560008246131,"é":{},"\u00e9":"\u0041]\""}'
@@ -617,7 +617,7 @@ class Import(Case):
     def test_bad_lines_are_reported_and_skipped(self):
         bad = [b'{"id":', b"[1]", b"7", b'{"name":"no key"}', b'{"id":[1]}', b'{"id":"o","x":[[1}}',
                b'{"id":"o","n":18446744073709551616}', b'{"id":"o","":1}', b'{"id":""}',
-               b'{"id":"o","n":"\xff"}', b'{"id":"' + b"k" * 1100 + b'"}',
+               b'{"id":"o","n":"\\x"}', b'{"id":"' + b"k" * 1100 + b'"}',
                b'{"id":"o","v":"' + b"x" * 1_100_000 + b'"}', b'{"id":"o","v":"' + b"x" * 5_000_000 + b'"}',
                b'{"id":"o","m":' + b'{"m":' * 17 + b"1" + b"}" * 18, b'{"id":"o"} {"id":"o"}']
         good = [b'{"id":"g%d","n":%d}' % (n, n) for n in range(len(bad))]

@@ -61,14 +61,16 @@ BOOST_AUTO_TEST_CASE(lists_are_read_from_any_sound_xml) {
 }
 
 BOOST_AUTO_TEST_CASE(names_are_unescaped_where_the_service_says_that_it_escaped_them) {
-    std::string list = "<ListBucketResult><Contents><Key>a%2Fb+%3d%</Key></Contents>";
+    std::string list = "<ListBucketResult><Contents><Key>a%2Fb+%3d%25</Key></"
+                       "Contents><Contents><Key>100%</Key></Contents>";
     auto plain = read_s3_page(read_xml(list + "</ListBucketResult>").value()).value();
-    BOOST_TEST(plain.objects.at(0).name == "a%2Fb+%3d%");
+    BOOST_TEST(plain.objects.at(0).name == "a%2Fb+%3d%25");
     BOOST_TEST(!plain.more);
     auto escaped =
         read_s3_page(read_xml(list + "<EncodingType>url</EncodingType></ListBucketResult>").value())
             .value();
     BOOST_TEST(escaped.objects.at(0).name == "a/b =%");
+    BOOST_TEST(escaped.objects.at(1).name == "100%");
 }
 
 BOOST_AUTO_TEST_CASE(what_is_cut_off_or_no_list_is_refused) {
