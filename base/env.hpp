@@ -137,6 +137,7 @@ struct disk_space {
     std::uint64_t free = 0;
     std::uint64_t inodes = 0; // how many files it can have; 0 if unknown or unlimited
     std::uint64_t free_inodes = 0;
+    std::uint64_t kept_for_root = 0; // further free bytes, if this process is root
 };
 
 // One replica's directory. Names are plain file names in it.

@@ -1,10 +1,15 @@
 #include "base/known_names.hpp"
 
+#include "base/whole_characters.hpp"
+
 #include <algorithm>
 #include <vector>
 
 namespace weft {
 namespace {
+
+// A comparison takes the product of both lengths, and a message need not repeat more.
+constexpr std::size_t name_bytes_compared = 200;
 
 // Characters to insert, remove, replace, or exchange with their neighbour (optimal string alignment).
 std::size_t mistakes(std::string_view typed, std::string_view meant) {
@@ -32,8 +37,7 @@ std::string_view nearest(std::string_view typed, const std::vector<std::string_v
     std::string_view out;
     std::size_t fewest = std::max<std::size_t>(typed.size() / 3, 1) + 1;
     for (std::string_view name : known) {
-        if (typed.size() >= name.size() + fewest)
-            continue; // also what is far too long to be compared
+        if (typed.size() >= name.size() + fewest || name.size() > name_bytes_compared) continue;
         std::size_t count = mistakes(typed, name);
         if (count >= fewest) continue;
         fewest = count;
@@ -44,7 +48,8 @@ std::string_view nearest(std::string_view typed, const std::vector<std::string_v
 
 std::string unknown_name(std::string_view what, std::string_view typed,
                          const std::vector<std::string_view>& known) {
-    std::string out = "no " + std::string(what) + " '" + std::string(typed) + "'; ";
+    std::string out = "no " + std::string(what) + " '" +
+                      std::string(whole_characters(typed, name_bytes_compared)) + "'; ";
     if (known.empty()) return out + "there are none";
     std::string_view meant = nearest(typed, known);
     out += meant.empty() ? "there are: " : "did you mean '" + std::string(meant) + "'? There are: ";

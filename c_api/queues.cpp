@@ -58,7 +58,8 @@ public:
     // For a queue whose events are made when they are taken. One empty line stands for any number of them.
     void wake() {
         std::lock_guard hold(mutex_);
-        if (!end_ && events_.empty()) events_.emplace_back();
+        const auto* last = events_.empty() ? nullptr : std::get_if<std::string>(&events_.back());
+        if (!end_ && (last == nullptr || !last->empty())) events_.emplace_back();
         signal();
     }
     void put_first(const std::vector<std::string>& lines) {
@@ -154,6 +155,17 @@ struct queue_handle final : owned {
         }
         return out;
     }
+    // Puts the next lines in front of an empty one, which asks for more.
+    void fetch_lines() const {
+        const member::use open = use();
+        const auto text = more_lines();
+        if (!text) return events->end(text.error());
+        std::vector<std::string> lines;
+        std::istringstream some(*text);
+        for (std::string line; std::getline(some, line);) lines.push_back(line);
+        if (!lines.empty()) events->wake();
+        events->put_first(lines);
+    }
     [[nodiscard]] const weft_value* made_event() const try {
         const member::use open = use();
         return make();
@@ -167,7 +179,8 @@ struct queue_handle final : owned {
     // Of a watch. A queue keeps no replica open.
     std::weak_ptr<member> of;
     std::weak_ptr<change_feed> feed;
-    std::function<const weft_value*()> make; // as in queue_on_touch
+    std::function<const weft_value*()> make;         // as in queue_on_touch
+    std::function<result<std::string>()> more_lines; // as in api::watching
 };
 
 // The queue of weft_log. Never destroyed: a program may exit with open replicas.
@@ -234,12 +247,16 @@ extern "C" weft_code weft_watch(weft_replica* replica, weft_names parameters, we
             misuse("weft_watch takes neither 'from' nor 'alive': begin to watch, and then read the "
                    "state");
         auto queue = std::make_shared<queue_handle>();
-        auto put = [to = queue->events](queued_event one) { to->put(std::move(one)); };
+        auto put = [to = queue->events](queued_event one) {
+            const auto* line = std::get_if<std::string>(&one);
+            line != nullptr && line->empty() ? to->wake() : void(to->put(std::move(one)));
+        };
         auto end = [to = queue->events](error why) { to->end(std::move(why)); };
         std::lock_guard hold(call.open->mutex);
         api::watching begun = must(call.open->routes.watch(request, put, put, end));
         queue->of = call.handle->of;
         queue->feed = begun.feed;
+        queue->more_lines = std::exchange(begun.more_lines, {});
         call.open->failure->add(queue->events);
         call.open->watches[queue->events.get()] = [begun, end] {
             begun.end();
@@ -295,7 +312,8 @@ extern "C" weft_code weft_next(weft_queue* queue, int64_t timeout_ms, const weft
                 taken = from->made_event();
                 has_time = std::chrono::steady_clock::now() < last; // touches may never end
             } else if (const auto* line = std::get_if<std::string>(&*next)) {
-                taken = hand_out_json(*line);
+                if (line->empty()) from->fetch_lines();
+                if (!line->empty()) taken = hand_out_json(*line);
             } else {
                 from->events->put_first(from->lines_of(std::get<change_event>(*next)));
             }

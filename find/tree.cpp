@@ -101,16 +101,16 @@ result<scoped_subscription> tree_nodes::follow(bool of_trash, tree_callback call
                     callback = std::move(callback)] {
         const auto still = tree->of().lock();
         if (!still) return;
-        const auto taken = changes->take();
-        if (!taken &&
-            (taken.error().code == errc::over_limit || taken.error().code == errc::over_budget))
-            touch_feed::warn_of_tree(**still, tree->prefix(), taken.error());
-        if (!taken) return;
         std::exception_ptr thrown; // the other differences are delivered all the same
-        for (const tree_change& one : *taken) {
-            if (touch_feed::has_subscription_ended(**still)) break;
+        for (bool has_more = true; has_more && !touch_feed::has_subscription_ended(**still);) {
+            const auto one = changes->next();
+            if (!one &&
+                (one.error().code == errc::over_limit || one.error().code == errc::over_budget))
+                touch_feed::warn_of_tree(**still, tree->prefix(), one.error());
+            if (!one || !*one) break;
+            has_more = !(*one)->is_last;
             try {
-                callback(one);
+                callback(**one);
             } catch (...) {
                 thrown = std::current_exception();
             }

@@ -16,7 +16,29 @@ public:
     state(std::shared_ptr<tree_access> of, std::string_view root)
         : of_(std::move(of)), root_(root), touched_(of_->prefix(), {}) {}
 
-    result<std::vector<tree_change>> take() {
+    result<std::optional<tree_change>> next() {
+        if (!round_) {
+            if (auto begun = begin_round(); !begun) return fail(begun.error());
+        }
+        std::optional<tree_change> out = std::exchange(round_->ahead, make_next());
+        if (round_->ahead) return out;
+        if (out) out->is_last = true;
+        seen_ = std::move(round_->now.nodes);
+        round_.reset();
+        return out;
+    }
+
+private:
+    // The way from `seen_` to one later state.
+    struct round {
+        tree_state now;
+        std::vector<std::string> touched = {};
+        std::vector<outline_step> steps = {};
+        std::size_t done = 0;                  // of `steps`, and then of `touched`
+        std::optional<tree_change> ahead = {}; // made early, to know which one is the last
+    };
+
+    result<void> begin_round() {
         const auto open = of_->of().lock();
         if (!open) return fail(open.error());
         // A rollback would take back what it has given.
@@ -26,17 +48,22 @@ public:
         auto now = of_->read(&touched_);
         if (!now) return fail(now.error());
 
-        const std::vector<std::string> touched = touched_ids(*now);
-        std::vector<tree_change> out;
-        for (const outline_step& step : steps_between(seen_, now->nodes, root_, touched))
-            out.push_back(change_of(step, now->records));
-        for (const std::string& id : touched) add_if_changed(id, *now, out);
-        if (!out.empty()) out.back().is_last = true;
-        seen_ = std::move(now->nodes);
+        round_ = round{std::move(*now)};
+        round_->touched = touched_ids(round_->now);
+        round_->steps = steps_between(seen_, round_->now.nodes, root_, round_->touched);
+        round_->ahead = make_next();
+        return {};
+    }
+
+    std::optional<tree_change> make_next() {
+        auto& [now, touched, steps, done, ahead] = round_.value();
+        if (done < steps.size()) return change_of(steps[done++], now.records);
+        std::optional<tree_change> out;
+        while (!out && done < steps.size() + touched.size())
+            out = if_changed(touched[done++ - steps.size()], now);
         return out;
     }
 
-private:
     [[nodiscard]] std::string key_of(std::string_view id) const {
         return id == root_ ? std::string() : of_->prefix() + std::string(id);
     }
@@ -72,26 +99,26 @@ private:
         return out;
     }
 
-    void add_if_changed(const std::string& id, const tree_state& now,
-                        std::vector<tree_change>& to) {
+    std::optional<tree_change> if_changed(const std::string& id, const tree_state& now) {
         const auto known = contents_.find(id);
-        if (known == contents_.end()) return;
+        if (known == contents_.end()) return std::nullopt;
         const std::string key = key_of(id);
         const state_digest content = content_digest(now.records, key);
-        if (std::exchange(known->second, content) == content) return;
+        if (std::exchange(known->second, content) == content) return std::nullopt;
         const node_entry entry = now.nodes.entry_of(id).value();
         const std::size_t index = now.nodes.order().index_of(entry);
         const std::string parent = key_of(entry.parent());
-        to.push_back(
-            {{live_change::kind::changed, key, index, index, false, now.records.find_map(key)},
-             parent,
-             parent});
+        return tree_change{
+            {live_change::kind::changed, key, index, index, false, now.records.find_map(key)},
+            parent,
+            parent};
     }
 
     std::shared_ptr<tree_access> of_;
     std::string_view root_;
     touch_feed touched_;
     outline seen_;
+    std::optional<round> round_;
     std::unordered_map<std::string, state_digest> contents_; // of the nodes below the root, by id
 };
 
@@ -102,10 +129,21 @@ tree_feed& tree_feed::operator=(tree_feed&& other) noexcept = default;
 tree_feed::~tree_feed() = default;
 
 // A block that cannot be read closes the replica, so no later call can miss these differences.
-result<std::vector<tree_change>> tree_feed::take() try {
-    return state_->take();
+result<std::optional<tree_change>> tree_feed::next() try {
+    return state_->next();
 } catch (const unreadable_block& why) {
     return fail(why.error());
+}
+
+result<std::vector<tree_change>> tree_feed::take() {
+    std::vector<tree_change> out;
+    while (out.empty() || !out.back().is_last) {
+        auto one = next();
+        if (!one) return fail(one.error());
+        if (!*one) break;
+        out.push_back(std::move(**one));
+    }
+    return out;
 }
 
 } // namespace weft

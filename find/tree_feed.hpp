@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,9 @@ public:
     // The differences since the last call. The first call gives each node as `inserted`. After an error
     // nothing is lost: the next call gives these differences, too.
     [[nodiscard]] result<std::vector<tree_change>> take();
+    // The same one at a time, so that large packed records are not all in memory at once. Nothing if there is
+    // no difference now. Until one with `is_last`, the feed keeps a frozen state.
+    [[nodiscard]] result<std::optional<tree_change>> next();
 
 private:
     friend class tree_nodes;

@@ -3,6 +3,7 @@
 #include "base/known_names.hpp"
 #include "base/limits.hpp"
 #include "crdt/score_order.hpp"
+#include "crdt/sequence/sequence_target.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -326,6 +327,26 @@ std::optional<json::value> json_of(const map_store& around, const object& there,
         if (auto content = json_of(fields, child.value, child.key.type(), path, conflicts))
             out[name] = std::move(*content);
         path.pop_back();
+    }
+    return out;
+}
+
+std::size_t parts_bytes(const object& there, std::size_t most) {
+    constexpr std::size_t around_part = 28;
+    std::size_t out = 0;
+    if (const auto* map = std::get_if<map_store>(&there.data())) {
+        for (const auto& child : map->children()) {
+            if (out <= most && child.key.type().kind != type_kind::list)
+                out += parts_bytes(child.value, most - out);
+        }
+    } else if (const auto* text = std::get_if<sequence_store>(&there.data());
+               text != nullptr && text->items().has_marks()) {
+        for_each_text_part(text->items(), [&](const text_part& one) {
+            out += around_part;
+            for (const auto& [name, content] : one.attributes)
+                out += 3 + text_bytes(name) + text_bytes(content);
+            return out <= most;
+        });
     }
     return out;
 }

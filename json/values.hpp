@@ -61,6 +61,8 @@ struct listed_object {
 // An estimate of the text size of json_of for a child of `around`. Counting stops once the size exceeds
 // `most`.
 [[nodiscard]] std::size_t text_bytes(const map_store& around, child_ref which, std::size_t most);
+// What the formats of the texts in an object add to that, if each text is given in parts.
+[[nodiscard]] std::size_t parts_bytes(const object& there, std::size_t most);
 
 // Like value_of, but also accepts an array or object that is not verbatim, and keeps it as one value.
 [[nodiscard]] result<value> whole_value_of(const boost::json::value& content);

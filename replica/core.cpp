@@ -129,7 +129,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.sender.trim_tail(happened.logged);
     (void)state(); // applies what ended changes left pending
     data.history.see_time(happened.wall_ms);
-    data.arbiter.begin_step(data.history.objects(), data.history.tail().end());
+    data.arbiter.begin_step(data.history.objects());
     if (basics.options.disk) follow_disk(*basics.options.disk);
     if (links.devices) links.devices->begin_step();
     std::visit([this](const auto& what) { dispatch(what); }, happened.what);

@@ -120,6 +120,12 @@ std::vector<std::string> missing_in(std::span<const rule> all) {
 
 } // namespace
 
+result<void> rules::check_count(std::size_t count) {
+    if (count <= limits::rules_max) return {};
+    return fail(errc::over_limit,
+                std::to_string(count) + " rules, limit " + std::to_string(limits::rules_max));
+}
+
 result<rules> rules::make(std::vector<rule> all) {
     for (std::size_t at = 0; at < all.size(); ++at) {
         for (std::string& name : std::exchange(all[at].former_fields, {})) {
@@ -128,10 +134,7 @@ result<rules> rules::make(std::vector<rule> all) {
             all.push_back(std::move(copy));
         }
     }
-    if (all.size() > limits::rules_max) {
-        return fail(errc::over_limit, std::to_string(all.size()) + " rules, limit " +
-                                          std::to_string(limits::rules_max));
-    }
+    if (auto fits = check_count(all.size()); !fits) return fail(fits.error());
     for (const rule& one : all) {
         if (auto why = mistake_in_rule(one)) return fail(std::move(*why));
     }
@@ -150,10 +153,11 @@ result<rules> rules::make(std::vector<rule> all) {
                                                 "' apply to the same objects: keep one");
     }
     rules out;
-    out.all_ = std::move(all);
+    if (all.empty()) return out;
+    content made;
     std::vector<std::pair<std::string, bool>> whole;
     std::vector<std::pair<std::string, bool>> of_fields;
-    for (const rule& one : out.all_) {
+    for (const rule& one : all) {
         out.any_keeps_removes_ = out.any_keeps_removes_ || one.keeps_removes;
         if (one.how && std::ranges::any_of(one.how->chain(), [](const strategy& each) {
                 return each.is_missing || each.is_typed;
@@ -165,21 +169,28 @@ result<rules> rules::make(std::vector<rule> all) {
             if (is_about(one, kind)) out.bounded_kinds_ |= 1U << static_cast<unsigned>(kind);
         }
         (one.field.empty() ? whole : of_fields).emplace_back(stem(one), exact(one));
-        if (!one.field.empty()) out.bounded_fields_.push_back(one.field);
+        if (!one.field.empty()) made.bounded_fields.push_back(one.field);
     }
-    out.bounded_keys_ = keys(std::move(whole));
-    out.bounded_field_keys_ = keys(std::move(of_fields));
-    std::sort(out.bounded_fields_.begin(), out.bounded_fields_.end());
-    if (!out.all_.empty()) out.version_ = version_of(out.all_);
-    out.missing_ = missing_in(out.all_);
+    made.bounded_keys = keys(std::move(whole));
+    made.bounded_field_keys = keys(std::move(of_fields));
+    std::sort(made.bounded_fields.begin(), made.bounded_fields.end());
+    out.version_ = version_of(all);
+    made.missing = missing_in(all);
+    made.all = std::move(all);
+    out.shared_ = std::make_shared<const content>(std::move(made));
     return out;
+}
+
+const std::vector<std::string>& rules::missing_functions() const {
+    static const auto& none = *new std::vector<std::string>();
+    return shared_ ? shared_->missing : none;
 }
 
 std::uint64_t rules::effect_version() const {
     if (revision_ == 0 || empty()) return version_;
     byte_writer out;
     out.u64(version_);
-    for (const std::string& name : missing_) out.text(name);
+    for (const std::string& name : missing_functions()) out.text(name);
     return std::max<std::uint64_t>(XXH3_64bits(out.view().data(), out.size()), 1);
 }
 
@@ -192,13 +203,16 @@ rules rules::at_revision(std::uint64_t revision) const {
 rules rules::with_functions(const std::function<strategy(const strategy&)>& around_strategy,
                             const std::function<bound_check(const rule&)>& around_check) const {
     rules out = *this;
-    for (rule& one : out.all_) {
+    if (!shared_) return out;
+    content made = *shared_;
+    for (rule& one : made.all) {
         if (one.check) one.check = around_check(one);
         if (!one.how) continue;
         std::vector<strategy> chain;
         for (const strategy& each : one.how->chain()) chain.push_back(around_strategy(each));
         one.how = resolver(std::move(chain));
     }
+    out.shared_ = std::make_shared<const content>(std::move(made));
     return out;
 }
 
@@ -232,12 +246,12 @@ bool rules::keys::find(std::string_view key) const {
 }
 
 bool rules::bounds_many_keys() const {
-    return std::ranges::any_of(all_, [](const rule& one) { return one.bounded() && !exact(one); });
+    return std::ranges::any_of(all(), [](const rule& one) { return one.bounded() && !exact(one); });
 }
 
 std::vector<std::pair<std::string, std::string>> rules::bounded_ranges() const {
     std::vector<std::pair<std::string, std::string>> out;
-    for (const rule& one : all_) {
+    for (const rule& one : all()) {
         const std::string first(stem(one));
         if (one.bounded()) out.emplace_back(first, first + (exact(one) ? '\0' : '\xFF'));
     }
@@ -247,21 +261,20 @@ std::vector<std::pair<std::string, std::string>> rules::bounded_ranges() const {
 
 bool rules::bounds_field(std::span<const std::string_view> path) const {
     return path.size() > 1 &&
-           std::binary_search(bounded_fields_.begin(), bounded_fields_.end(), path.back(),
-                              std::less<>()) &&
-           bounded_field_keys_.holds(path.front());
+           std::ranges::binary_search(shared_->bounded_fields, path.back(), std::less<>()) &&
+           shared_->bounded_field_keys.holds(path.front());
 }
 
 const rule* rules::find(std::span<const std::string_view> path, type_id type) const {
-    auto first = std::find_if(all_.begin(), all_.end(),
-                              [&](const rule& one) { return applies(one, path, type); });
-    return first == all_.end() ? nullptr : &*first;
+    auto first =
+        std::ranges::find_if(all(), [&](const rule& one) { return applies(one, path, type); });
+    return first == all().end() ? nullptr : &*first;
 }
 
 const rule* rules::find_how(std::span<const std::string_view> path, type_id type) const {
-    auto first = std::find_if(all_.begin(), all_.end(),
-                              [&](const rule& one) { return one.how && applies(one, path, type); });
-    return first == all_.end() ? nullptr : &*first;
+    auto first = std::ranges::find_if(
+        all(), [&](const rule& one) { return one.how && applies(one, path, type); });
+    return first == all().end() ? nullptr : &*first;
 }
 
 std::string to_string(const rule& one) {
@@ -287,7 +300,7 @@ std::string to_string(const rule& one) {
 bool rules::may_decide_like(const rules& other) const {
     auto bounded_scopes = [](const rules& of) {
         std::vector<decltype(scope(rule()))> out;
-        for (const rule& one : of.all_) {
+        for (const rule& one : of.all()) {
             if (one.bounded()) out.push_back(scope(one));
         }
         return out;
@@ -300,8 +313,12 @@ bool rule::fits_key(std::string_view of_object) const {
 }
 
 std::string rule::outside(const value& read) const {
+    constexpr std::size_t shown_bytes_max = 100;
     if ((min || max) && !is_number(read))
-        return to_string(read) + " is no number, and the rule states a bound";
+        return (read.content_bytes() <= shown_bytes_max
+                    ? to_string(read)
+                    : "a value of " + std::to_string(read.content_bytes()) + " bytes") +
+               " is no number, and the rule states a bound";
     if (min && number_less(read, *min)) return to_string(read) + " is below " + to_string(*min);
     if (max && number_less(*max, read)) return to_string(read) + " is above " + to_string(*max);
     if (!check) return {};
@@ -310,6 +327,8 @@ std::string rule::outside(const value& read) const {
     return presentable(check->name + ": " + why, limits::strategy_reason_bytes_max);
 }
 
-std::span<const rule> rules::all() const { return all_; }
+std::span<const rule> rules::all() const {
+    return shared_ ? shared_->all : std::span<const rule>();
+}
 
 } // namespace weft

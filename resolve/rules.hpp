@@ -3,6 +3,7 @@
 
 #include <bitset>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -56,12 +57,17 @@ struct rule {
 // All rules of a replica. The most specific rule applies to an object: by key (the exact one, then the
 // longest beginning), then by field, then by type. So replicas with the same rules apply the same one.
 //
-//   cost    find: O(r) for r rules
+//   cost    find: O(r) for r rules. A copy: O(1), because copies share the rules
 class rules {
 public:
     rules() = default; // none: every conflict waits for a person
+    // A move copies, too, so that no object is left with a version and without its rules.
+    rules(const rules&) = default;
+    rules& operator=(const rules&) = default;
     // invalid_argument if two rules apply to exactly the same objects, or if one can apply to none.
     [[nodiscard]] static result<rules> make(std::vector<rule> all);
+    // over_limit if there cannot be so many rules. `make` checks that, too.
+    [[nodiscard]] static result<void> check_count(std::size_t count);
 
     // The rule for the object at a path; null if there is none.
     [[nodiscard]] const rule* find(std::span<const std::string_view> path, type_id type) const;
@@ -74,7 +80,7 @@ public:
     with_functions(const std::function<strategy(const strategy&)>& around_strategy,
                    const std::function<bound_check(const rule&)>& around_check) const;
 
-    [[nodiscard]] bool empty() const { return all_.empty(); }
+    [[nodiscard]] bool empty() const { return version_ == 0; }
     // Whether some rule has rule::keeps_removes.
     [[nodiscard]] bool any_keeps_removes() const { return any_keeps_removes_; }
     // Whether any rule has a bound.
@@ -88,7 +94,7 @@ public:
     // this, so it is fast: O(log r), and mostly the first byte of the key already says no.
     [[nodiscard]] bool may_bound(std::span<const std::string_view> path, type_id type) const {
         return (bounded_kinds_ >> static_cast<unsigned>(type.kind) & 1U) != 0 && !path.empty() &&
-               (bounded_keys_.holds(path.front()) || bounds_field(path));
+               (shared_->bounded_keys.holds(path.front()) || bounds_field(path));
     }
     // Whether a register with so many concurrent writes may read otherwise than without rules.
     [[nodiscard]] bool may_decide(std::span<const std::string_view> path, type_id type,
@@ -108,18 +114,11 @@ public:
     // The same rules under that revision.
     [[nodiscard]] rules at_revision(std::uint64_t revision) const;
     // The names of the strategies and checks that are missing in this process, in order.
-    [[nodiscard]] const std::vector<std::string>& missing_functions() const { return missing_; }
+    [[nodiscard]] const std::vector<std::string>& missing_functions() const;
     // Whether a decision can have `lacks_function`.
     [[nodiscard]] bool may_lack_function() const { return may_lack_function_; }
 
 private:
-    std::vector<rule> all_;
-    std::uint64_t version_ = 0;
-    std::uint64_t revision_ = 0;
-    std::vector<std::string> missing_;
-    bool any_keeps_removes_ = false;
-    bool may_lack_function_ = false;
-
     // The keys that some rules are about. A stem that is covered by a shorter one is left out.
     class keys {
     public:
@@ -140,11 +139,20 @@ private:
     };
     [[nodiscard]] bool bounds_field(std::span<const std::string_view> path) const;
 
-    // Of the rules with a bound.
-    std::uint32_t bounded_kinds_ = 0; // bit k: one of them is for objects of kind k
-    keys bounded_keys_;               // the keys of the rules without a field
-    keys bounded_field_keys_;         // the keys of the rules with a field
-    std::vector<std::string> bounded_fields_;
+    struct content {
+        std::vector<rule> all;
+        std::vector<std::string> missing;
+        // Of the rules with a bound.
+        keys bounded_keys;       // the keys of the rules without a field
+        keys bounded_field_keys; // the keys of the rules with a field
+        std::vector<std::string> bounded_fields;
+    };
+    std::shared_ptr<const content> shared_; // null without rules
+    std::uint64_t version_ = 0;
+    std::uint64_t revision_ = 0;
+    std::uint32_t bounded_kinds_ = 0; // bit k: a rule with a bound is for objects of kind k
+    bool any_keeps_removes_ = false;
+    bool may_lack_function_ = false;
 };
 
 // One rule in words: "place:* field name type mv_register: max, keeps removes, from 0 to 9".

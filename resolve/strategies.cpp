@@ -280,6 +280,11 @@ strategy custom(std::string name, merge_function merge, std::optional<value_kind
 }
 
 result<resolver> parse_resolver(std::string_view text, const std::vector<strategy>& known) {
+    if (text.size() > limits::value_bytes_max) {
+        return fail(errc::over_limit, "a resolver of " + std::to_string(text.size()) +
+                                          " bytes, limit " +
+                                          std::to_string(limits::value_bytes_max));
+    }
     std::vector<strategy> chain;
     auto parts = parts_of(text, '>');
     for (std::size_t i = 0; i < parts.size(); ++i) {

@@ -98,8 +98,8 @@ endif
 # The longest come first. `./dev test` starts the suite `early` as soon as the program is built.
 foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'commands', 'http', 'drill', 'import',
     'topology', 'identity', 'conflicts', 'network', 'answers', 'access', 'members', 'bundle', 'areas', 'released',
-    'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text', 'values', 'transports',
-    'tool_edits', 'starts', 'blocks', 'large_store', 'budget', 'disk',
+    'exhaustion', 'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text',
+    'values', 'transports', 'tool_edits', 'starts', 'blocks', 'large_store', 'budget', 'disk',
     'machines', 'users', 'service', 'system', 'redis_clients', 'sql', 'lines', 'terminal', 'redis_answers',
     'encryption', 'lan', 'devices', 'attachments', 'editors', 'tree', 'loopback', 'supervision',
     'protection']

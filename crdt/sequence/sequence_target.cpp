@@ -315,11 +315,16 @@ result<void> format_text(sequence_target& to, text_index at, std::uint64_t count
     return insert_mark(to, first, name, content);
 }
 
-std::vector<text_part> text_parts(const sequence& of) {
-    std::vector<text_part> out;
+void for_each_text_part(const sequence& of, const std::function<bool(const text_part&)>& visit) {
     text_attributes now;
+    std::optional<text_part> last;
+    bool goes_on = true;
+    auto begin_part = [&](std::string_view text, const value& embedded) {
+        goes_on = goes_on && (!last || visit(*last));
+        if (goes_on) last = {std::string(text), embedded, now};
+    };
     of.for_each_run([&](const item_run& run) {
-        if (run.deleted) return;
+        if (run.deleted || !goes_on) return;
         if (run.kind == item_kind::mark) {
             std::string name(run.values[0].as_text().value_or(""));
             if (run.values[1] == value()) {
@@ -328,13 +333,21 @@ std::vector<text_part> text_parts(const sequence& of) {
                 now[name] = run.values[1];
             }
         } else if (run.kind == item_kind::element) {
-            for (const value& each : run.values) out.push_back({{}, each, now});
-        } else if (!out.empty() && out.back().embedded.is_absent() &&
-                   out.back().attributes == now) {
-            out.back().text += run.text;
+            for (const value& each : run.values) begin_part({}, each);
+        } else if (last && last->embedded.is_absent() && last->attributes == now) {
+            last->text += run.text;
         } else {
-            out.push_back({std::string(run.text), value::absent(), now});
+            begin_part(run.text, value::absent());
         }
+    });
+    if (goes_on && last) (void)visit(*last);
+}
+
+std::vector<text_part> text_parts(const sequence& of) {
+    std::vector<text_part> out;
+    for_each_text_part(of, [&](const text_part& one) {
+        out.push_back(one);
+        return true;
     });
     return out;
 }
@@ -349,10 +362,11 @@ std::vector<std::size_t> text_part_starts(const sequence& of) {
         });
     if (is_plain) return out;
     std::size_t at = 0;
-    for (const text_part& one : text_parts(of)) {
+    for_each_text_part(of, [&](const text_part& one) {
         out.push_back(at);
         at += one.embedded.is_absent() ? one.text.size() : embedded_bytes;
-    }
+        return true;
+    });
     return out;
 }
 

@@ -2,6 +2,7 @@
 #include "base/result.hpp"
 #include "crdt/sequence/list_content.hpp"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -108,6 +109,9 @@ result<void> format_text(sequence_target& to, text_index at, std::uint64_t count
 
 // What readers see, cut wherever the formatting changes or something is embedded.
 [[nodiscard]] std::vector<text_part> text_parts(const sequence& of);
+// The same one at a time, until `visit` returns false. With many overlapping formats, all parts together are
+// far larger than the text.
+void for_each_text_part(const sequence& of, const std::function<bool(const text_part&)>& visit);
 // The bytes of the text at which its parts begin. Empty for a text without formats and embedded values.
 [[nodiscard]] std::vector<std::size_t> text_part_starts(const sequence& of);
 // An anchor for a position. It sticks to the item in front of the position; with `behind` false, to the item

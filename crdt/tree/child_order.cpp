@@ -92,14 +92,27 @@ std::size_t child_order::count_before(std::string_view text) const {
     return entries_.rank_of(score_of_parent(node_entry(text).parent()), text);
 }
 
-bool child_order::has_children(std::string_view parent) const {
-    const std::string first = first_of_parent(parent);
-    bool out = false;
-    entries_.for_each_from(is_before_text(parent, first), [&](const score_order::entry& one) {
-        out = one.name.name().starts_with(first);
+std::optional<node_entry> child_order::child_after(std::string_view parent,
+                                                   std::string_view text) const {
+    std::optional<node_entry> out;
+    entries_.for_each_from(is_before_text(parent, text), [&](const score_order::entry& one) {
+        const node_entry found(one.name.name());
+        if (found.text() == text) return true;
+        if (found.parent() == parent) out = found;
         return false;
     });
     return out;
+}
+
+std::optional<node_entry> child_order::child_before(std::string_view parent,
+                                                    std::string_view text) const {
+    const score_order::entry* last = entries_.last_before(is_before_text(parent, text));
+    if (last == nullptr || node_entry(last->name.name()).parent() != parent) return std::nullopt;
+    return node_entry(last->name.name());
+}
+
+bool child_order::has_children(std::string_view parent) const {
+    return first_child(parent).has_value();
 }
 
 std::size_t child_order::child_count(std::string_view parent) const {
@@ -121,11 +134,20 @@ std::vector<child_node> child_order::children(std::string_view parent, std::size
     return out;
 }
 
+std::optional<node_entry> child_order::first_child(std::string_view parent) const {
+    return child_after(parent, first_of_parent(parent));
+}
+
+std::optional<node_entry> child_order::next_sibling(node_entry of) const {
+    return child_after(of.parent(), of.text());
+}
+
+std::optional<node_entry> child_order::previous_sibling(node_entry of) const {
+    return child_before(of.parent(), of.text());
+}
+
 std::optional<node_entry> child_order::last_child(std::string_view parent) const {
-    const score_order::entry* last =
-        entries_.last_before(is_before_text(parent, end_of_parent(parent)));
-    if (last == nullptr || node_entry(last->name.name()).parent() != parent) return std::nullopt;
-    return node_entry(last->name.name());
+    return child_before(parent, end_of_parent(parent));
 }
 
 std::vector<node_entry> child_order::entries_below(std::string_view parent) const {

@@ -47,7 +47,10 @@ public:
     // The children with indexes from `first` up to, and without, `end`.
     [[nodiscard]] std::vector<child_node> children(std::string_view parent, std::size_t first,
                                                    std::size_t end) const;
-    // The entries of these two are valid until this order changes.
+    // The entries of these are valid until this order changes.
+    [[nodiscard]] std::optional<node_entry> first_child(std::string_view parent) const;
+    [[nodiscard]] std::optional<node_entry> next_sibling(node_entry of) const;
+    [[nodiscard]] std::optional<node_entry> previous_sibling(node_entry of) const;
     [[nodiscard]] std::optional<node_entry> last_child(std::string_view parent) const;
     [[nodiscard]] std::vector<node_entry> entries_below(std::string_view parent) const;
     // Visits each parent that has children.
@@ -55,6 +58,11 @@ public:
 
 private:
     [[nodiscard]] std::size_t count_before(std::string_view text) const;
+    // The child of `parent` that is nearest to that text, and differs from it.
+    [[nodiscard]] std::optional<node_entry> child_after(std::string_view parent,
+                                                        std::string_view text) const;
+    [[nodiscard]] std::optional<node_entry> child_before(std::string_view parent,
+                                                         std::string_view text) const;
 
     score_order entries_; // the score is a hash of the parent
 };

@@ -1,43 +1,47 @@
 #include "crdt/tree/outline_walk.hpp"
 
+#include <algorithm>
+
 namespace weft {
 
 outline_walk::outline_walk(const outline& tree, std::optional<std::string_view> parent,
                            std::size_t levels)
     : tree_(tree), parent_(parent), levels_(levels) {
-    if (parent) {
-        add_children(*parent, 0);
-    } else if (levels > 0) {
-        const std::vector<std::string> orphans = tree.orphans();
-        for (auto one = orphans.rbegin(); one != orphans.rend(); ++one)
-            left_.push_back({tree.entry_of(*one).value().id(), 0});
-    }
+    if (levels == 0) return;
+    if (!parent) orphans_ = tree.orphans();
+    if (const auto first = parent             ? tree.order().first_child(*parent)
+                           : orphans_.empty() ? std::nullopt
+                                              : tree.entry_of(orphans_.front()))
+        way_.push_back(*first);
 }
 
-void outline_walk::add_children(std::string_view parent, std::size_t depth) {
-    if (depth >= levels_) return;
-    const std::vector<node_entry> all = tree_.order().entries_below(parent);
-    for (auto child = all.rbegin(); child != all.rend(); ++child)
-        left_.push_back({child->id(), depth});
+std::optional<node_entry> outline_walk::orphan_after(std::string_view id) const {
+    const auto next = std::ranges::upper_bound(orphans_, id, std::less<>());
+    return next == orphans_.end() ? std::nullopt : tree_.entry_of(*next);
 }
 
 void outline_walk::advance() {
-    const waiting visited = left_.back();
-    left_.pop_back();
-    add_children(visited.id, visited.depth + 1);
+    auto next = way_.size() < levels_ ? tree_.order().first_child(id()) : std::nullopt;
+    while (!next && !way_.empty()) {
+        next =
+            !parent_ && depth() == 0 ? orphan_after(id()) : tree_.order().next_sibling(way_.back());
+        way_.pop_back();
+    }
+    if (next) way_.push_back(*next);
 }
 
 bool outline_walk::skip_through(std::string_view last) {
-    std::vector<std::string_view> way; // up to the first level
+    way_.clear();
     for (auto at = tree_.entry_of(last); at && at->id() != parent_;
          at = tree_.entry_of(at->parent()))
-        way.push_back(at->id());
-    for (auto next = way.rbegin(); next != way.rend(); ++next) {
-        while (!is_done() && id() != *next) left_.pop_back();
-        if (is_done()) return false;
-        advance();
-    }
-    return !way.empty();
+        way_.push_back(*at);
+    std::ranges::reverse(way_);
+    const bool is_met =
+        !way_.empty() && way_.size() <= levels_ &&
+        (parent_ ? way_.front().parent() == *parent_
+                 : std::ranges::binary_search(orphans_, way_.front().id(), std::less<>()));
+    if (is_met) advance();
+    return is_met;
 }
 
 } // namespace weft

@@ -136,6 +136,15 @@ std::array<std::uint64_t, 2> conflict_of(const audit_entry& entry) {
     return {hash.low64, hash.high64};
 }
 
+// What was decided, whichever rules did it.
+std::uint64_t decision_of(const audit_entry& entry) {
+    byte_writer out;
+    out.text(entry.strategy);
+    for (const audited_value& one : entry.result) encode(out, one.content);
+    for (const std::string& why : entry.failed) out.text(why);
+    return XXH3_64bits(out.view().data(), out.size());
+}
+
 } // namespace
 
 std::string audit_name(std::uint64_t start) { return numbered_name("audit", start); }
@@ -242,9 +251,17 @@ void audit_log::remember(const audit_entry& entry) {
         since_.erase(conflict_of(entry));
         return;
     }
+    decided_[conflict_of(entry)] = {decision_of(entry), entry.rules_version};
     auto [known, fresh] = since_.try_emplace(conflict_of(entry), entry.at, entry.rules_version);
     bool others = entry.kind == conflict_kind::bound && known->second.rules != entry.rules_version;
     if (others) known->second = {entry.at, entry.rules_version}; // other rules set another bound
+}
+
+// Whether the last entry about that conflict says the same, under other rules.
+bool audit_log::repeats_decision(const audit_entry& entry) const {
+    const auto last = decided_.find(conflict_of(entry));
+    return entry.outcome != audit_outcome::settled && last != decided_.end() &&
+           last->second.rules != entry.rules_version && last->second.content == decision_of(entry);
 }
 
 result<void> audit_log::take_replayed(std::vector<audit_entry>& decided,
@@ -276,15 +293,18 @@ result<void> audit_log::take_replayed_with(std::vector<audit_entry>& decided,
     std::erase_if(decided, [&](const audit_entry& e) {
         auto known = known_.find(e.id);
         bool here = known != known_.end() && known->second >= e.run;
-        return here || too_old(e);
+        return here || too_old(e) || repeats_decision(e);
     });
     for (const audit_entry& e : decided) remember(e);
     std::vector<audit_entry> missing;
     for_each_open([&](audit_entry& e) {
         auto since = since_.find(conflict_of(e));
         bool bound = e.kind == conflict_kind::bound;
-        bool dated = since != since_.end() && (!bound || since->second.rules == e.rules_version);
-        bool here = bound ? dated : known_.contains(e.id);
+        const bool is_open = since != since_.end();
+        const bool repeats = is_open && repeats_decision(e);
+        // Without other rules, a bound stays crossed whatever is written meanwhile.
+        const bool dated = is_open && (!bound || !anew || repeats);
+        const bool here = repeats || (bound ? dated : !anew && known_.contains(e.id));
         if (dated) {
             e.at = since->second.at;
         } else if (anew && bound) {
@@ -293,17 +313,22 @@ result<void> audit_log::take_replayed_with(std::vector<audit_entry>& decided,
         // Retention may have removed this entry: it did remove entries as old as its newest write, or no
         // write tells how old it is.
         bool may_have_gone = some_went && newest_write(e) <= oldest.at;
-        if (!here && !anew && !too_old(e) && !may_have_gone) missing.push_back(e);
+        if (!here && (anew || (!too_old(e) && !may_have_gone)) &&
+            missing.size() < limits::audits_at_once_max) {
+            missing.push_back(e);
+            if (anew) missing.back().at = hlc::at_ms(now_ms);
+        }
         if (since != since_.end()) since_.erase(since);
     });
     if (anew && ended) add_ended(decided, ended);
     known_.clear();
     since_.clear();
+    decided_.clear();
     // Entries are in the order of their times, so that times tell what retention removed.
     std::sort(missing.begin(), missing.end(), [](const audit_entry& a, const audit_entry& b) {
         return std::tie(a.at, a.id) < std::tie(b.at, b.id);
     });
-    decided.insert(decided.begin(), std::make_move_iterator(missing.begin()),
+    decided.insert(anew ? decided.end() : decided.begin(), std::make_move_iterator(missing.begin()),
                    std::make_move_iterator(missing.end()));
     auto done = append(decided);
     retain();

@@ -41,9 +41,9 @@ public:
                                                                  audit_log_options options);
 
     // Call it once, before any append. It adds the decisions of a replay that the trail never had. It also
-    // adds missing entries for the conflicts that are `open`, unless `anew` is set: then the core decides
-    // them by other rules, and appends that later. Each entry in `open` gets the time since which the trail
-    // knows its conflict.
+    // adds up to limits::audits_at_once_max missing entries for the conflicts that are `open`. With `anew`,
+    // other rules decide those from now on. A decision that other rules have made alike is not recorded
+    // again. Each entry in `open` gets the time since which the trail knows its conflict.
     [[nodiscard]] result<void> take_replayed(std::vector<audit_entry>& decided,
                                              std::span<audit_entry> open, bool anew = false);
     // Calls its argument with the entry of each open conflict.
@@ -76,6 +76,7 @@ private:
     [[nodiscard]] result<void> read_segments();
     [[nodiscard]] result<void> read_segment(std::uint64_t start, bool last);
     void remember(const audit_entry& entry);
+    [[nodiscard]] bool repeats_decision(const audit_entry& entry) const;
     void add_ended(std::vector<audit_entry>& decided, const ended_entry& ended);
     [[nodiscard]] result<void> begin_segment();
     [[nodiscard]] result<void> append_some(std::span<const audit_entry> entries,
@@ -118,6 +119,12 @@ private:
         std::uint64_t rules = 0;
     };
     std::map<hash, first_known> since_;
+    struct last_decision {
+        std::uint64_t content = 0; // a hash
+        std::uint64_t rules = 0;
+    };
+    std::map<hash, last_decision>
+        decided_; // for each conflict, also for one that is settled by now
     std::optional<first_entry> oldest_;
 };
 

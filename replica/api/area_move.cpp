@@ -290,13 +290,16 @@ private:
         std::optional<error> out;
         look(from, [&](const state_view& state) {
             std::string_view path[] = {key};
-            for (const auto& place : state.conflicts.at_and_below(path)) {
-                const auto open = state.conflicts.in_memory().find(place);
+            auto note_waiting = [&](const conflict_index::place& where, const open_conflict& one) {
                 // A clash of types moves along, because each of its objects does.
-                if (place.type != conflict_index::whole_name &&
-                    open != state.conflicts.in_memory().end() && open->second.waits())
+                if (where.path.front() == key && where.type != conflict_index::whole_name &&
+                    one.waits())
                     out = {errc::outdated, "a conflict waits for a person: settle it first"};
-            }
+                return where.path.front() == key;
+            };
+            if (state.conflicts.has_conflicts(key))
+                state.conflicts.for_each({{std::string(key)}, conflict_index::whole_name}, false,
+                                         note_waiting);
             if (what_.if_synced && unheard_.of_old.hinder()) {
                 out = waits_for(unheard_.of_old.names, "it is to move only if synced", "");
             } else if (may_lose_unseen_edits(state.objects, key) && unheard_.of_old.hinder()) {

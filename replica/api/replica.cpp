@@ -342,8 +342,7 @@ result<std::vector<open_conflict>> replica::conflicts(std::string_view prefix, b
         now.conflicts.for_each({{std::string(prefix)}, before_all_types}, !all,
                                [&](const conflict_index::place& where, const open_conflict& one) {
                                    if (!where.path.front().starts_with(prefix)) return false;
-                                   if (all || one.waits())
-                                       out.push_back(conflict_index::shown(now.objects, one));
+                                   out.push_back(conflict_index::shown(now.objects, one));
                                    return true;
                                });
     });

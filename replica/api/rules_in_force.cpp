@@ -4,7 +4,6 @@
 #include "replica/runtime/slow_strategies.hpp"
 #include "replica/state/object_content.hpp"
 
-#include <set>
 #include <utility>
 
 namespace weft {
@@ -24,20 +23,20 @@ void add_differences(const state_view& state, const rules& next, const std::stri
     constexpr std::size_t listed_max = 100;
     conflict_index now = state.conflicts.of_same_rules();
     conflict_index then = state.conflicts.of_other_rules(next);
-    std::set<conflict_index::place> places;
-    for (conflict_index* one : {&now, &then}) {
-        one->load(state.objects, 0);
-        for (const auto& [where, open] : one->all()) {
-            if (!open.waits()) places.insert(where);
-        }
-    }
+    now.load(state.objects, 0);
+    then.load(state.objects, 0);
     to.waiting_now += now.waiting();
     to.waiting_then += then.waiting();
-    for (const conflict_index::place& where : places) {
-        changed_reading one{area, where.path, values_read(now, state.objects, where),
-                            values_read(then, state.objects, where)};
-        if (one.now != one.then && ++to.changed <= listed_max) to.first.push_back(std::move(one));
-    }
+    conflict_index::for_each_of_both(
+        now, then,
+        [&](const conflict_index::place& where, const open_conflict* was,
+            const open_conflict* will) {
+            if ((was == nullptr || was->waits()) && (will == nullptr || will->waits())) return;
+            changed_reading one{area, where.path, values_read(now, state.objects, where),
+                                values_read(then, state.objects, where)};
+            if (one.now != one.then && ++to.changed <= listed_max)
+                to.first.push_back(std::move(one));
+        });
 }
 
 } // namespace

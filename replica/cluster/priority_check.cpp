@@ -11,6 +11,8 @@ namespace weft {
 namespace {
 
 constexpr std::int64_t members_appear_ms = 3'000;
+constexpr std::size_t rule_warnings_max = 5; // a priority can list thousands of names
+constexpr std::size_t shown_rule_bytes_max = 300;
 
 } // namespace
 
@@ -26,14 +28,15 @@ priority_check::priority_check(const engine_options& options, step_context& step
 void priority_check::begin() {
     listed_by_.clear();
     reported_.clear();
+    warnings_.clear();
+    rules_ = options_.conflict_rules;
     names_due_ = instant::never();
     has_waited_ = false;
     if (options_.is_device()) return; // it does not learn who the members are
-    for (const rule& one : options_.conflict_rules.all()) {
+    for (const rule& one : rules_.all()) {
         if (!one.how) continue;
         for (const strategy& each : one.how->chain()) {
-            for (const std::string& name : each.prefers)
-                listed_by_.try_emplace(name, to_string(one));
+            for (const std::string& name : each.prefers) listed_by_.try_emplace(name, &one);
         }
     }
 }
@@ -69,8 +72,9 @@ void priority_check::check_regions() {
 
 void priority_check::check_names() {
     const std::set<std::string_view> known = known_names();
-    for (const auto& [name, listing] : listed_by_) {
-        if (known.contains(name) ||
+    for (const auto& [listed, listing] : listed_by_) {
+        const std::string name(listed);
+        if (warnings_[listing] > rule_warnings_max || known.contains(name) ||
             (is_device_name(name) && is_device(name.substr(device_name_prefix.size()))))
             continue;
         warn(name, is_device(name)
@@ -100,10 +104,16 @@ bool priority_check::is_device(std::string_view name) const {
     return !first.empty() && first.front().name == name;
 }
 
-void priority_check::warn(const std::string& name, const std::string& text) {
-    if (!reported_.insert(name + '\n' + text).second) return;
+void priority_check::warn(std::string_view name, const std::string& text) {
+    const rule* listing = listed_by_.at(name);
+    std::size_t& count = warnings_[listing];
+    if (count > rule_warnings_max || !reported_.insert(std::string(name) + '\n' + text).second)
+        return;
     step_.report(severity::warning, std::string(unmatched_rule_event),
-                 "rule '" + listed_by_.at(name) + "': " + text);
+                 "rule '" + presentable(to_string(*listing), shown_rule_bytes_max) + "': " +
+                     (++count > rule_warnings_max
+                          ? "further names in it have no effect either, and are not reported"
+                          : text));
 }
 
 } // namespace weft

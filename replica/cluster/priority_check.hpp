@@ -34,7 +34,7 @@ private:
     void check_names();
     [[nodiscard]] std::set<std::string_view> known_names() const;
     [[nodiscard]] bool is_device(std::string_view name) const;
-    void warn(const std::string& name, const std::string& text);
+    void warn(std::string_view name, const std::string& text);
 
     const engine_options& options_;
     step_context& step_;
@@ -44,7 +44,10 @@ private:
     const peers& peers_;
     const sessions& sessions_;
 
-    std::map<std::string, std::string> listed_by_; // for each name, the first rule that lists it
+    rules rules_; // `listed_by_` points into them
+    std::map<std::string_view, const rule*>
+        listed_by_;                               // for each name, the first rule that lists it
+    std::map<const rule*, std::size_t> warnings_; // how many each rule has had
     std::set<std::string> reported_;
     std::uint64_t seen_news_ = 0;
     instant names_due_ = instant::never();

@@ -89,6 +89,19 @@ void arbiter::adopt(const keyspace& state, log_index run, std::uint64_t at_ms) {
     follow_rules();
     if (are_new) unmatched_.sample(state);
     end_decisions(before, run, hlc::at_ms(at_ms));
+    if (const std::size_t count = std::exchange(decided_.entries_left_out, 0); count > 0) {
+        step_.report(severity::warning, "audit.left_out",
+                     fmt::format("the new rules have changed {} more decisions than the audit "
+                                 "trail records at once. "
+                                 "'weft conflicts list --all' shows all that are open",
+                                 count));
+    }
+    if (const std::size_t count = std::exchange(decided_.events_left_out, 0); count > 0) {
+        step_.report(severity::warning, "callbacks.lost",
+                     fmt::format("the rules have changed, and {} conflicts are too many to be "
+                                 "reported: list them anew",
+                                 count));
+    }
     if (keys.empty()) return;
     subscribers_.following().note_all();
     subscribers_.add_state({}, std::move(keys));

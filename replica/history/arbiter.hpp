@@ -31,23 +31,20 @@ public:
 
     // Called before the replay, unless today's conflict rules always applied. `at` is the log index since
     // which they apply; nothing if that is unknown. The replay records no decisions about earlier runs.
-    // Conflicts that are still open at `at` are decided there. If the replay ends before `at`, the first step
-    // decides them.
+    // Conflicts that are still open at `at` are decided there. If the replay ends before `at`, they are
+    // left to the audit trail, which knows what it has: see `decides_anew`.
     void had_rules_since(std::optional<log_index> at);
     // A snapshot was loaded.
     void load(const keyspace& state, log_index at, hlc newest);
     // The replay has come to that run.
     void replay_reaches(log_index run);
     void start(log_index run);
-    // Whether the first step decides all open conflicts by new rules.
+    // Whether new rules decide the open conflicts from this start on. True until the first step.
     [[nodiscard]] bool decides_anew() const { return decides_anew_; }
     // Whether the directory was last opened with other rules, or with unknown ones.
     [[nodiscard]] bool had_other_rules() const { return !rules_since_; }
-    void begin_step(const keyspace& state, log_index run) {
-        if (!decides_anew_) return;
-        decides_anew_ = false;
-        decide_anew(run, step_.wall_ms);
-        unmatched_.sample(state);
+    void begin_step(const keyspace& state) {
+        if (std::exchange(decides_anew_, false)) unmatched_.sample(state);
     }
 
     // replica_options::conflict_rules has changed, between two changes. Decides all conflicts again, and

@@ -78,7 +78,7 @@ result<void> local_changes::check_decidable(const operation& op) {
     const conflict_index& conflicts = arbiter_.conflicts();
     if (!conflicts.rules().may_lack_function() ||
         (op.what != action::write && op.what != action::increment) || !is_register(op.type.kind) ||
-        !conflicts.in_memory().contains({owned_path(op.path), op.type}))
+        !conflicts.has_conflicts(op.path.front()))
         return {};
     history_.apply_pending();
     const object* there = history_.objects().find(op.path, op.type);

@@ -45,13 +45,15 @@ void unmatched_rules::follow(const rules& in_force) {
     *this = {};
     in_force_ = &in_force;
     for (const rule& one : in_force.all()) {
-        if (!one.field.empty()) by_field_.emplace(one.field, &one);
+        if (!one.field.empty()) by_field_.push_back(&one);
         if (!one.key.empty() && !one.key.ends_with('*')) {
-            by_whole_key_.emplace(one.key, &one);
+            by_whole_key_.push_back(&one);
         } else if (one.field.empty() && !one.type && (one.min || one.max)) {
             untyped_bounds_.push_back(&one);
         }
     }
+    std::ranges::stable_sort(by_field_, {}, &rule::field);
+    std::ranges::stable_sort(by_whole_key_, {}, &rule::key);
 }
 
 void unmatched_rules::note(std::span<const std::string_view> path, type_id type) {
@@ -64,8 +66,9 @@ void unmatched_rules::note(std::span<const std::string_view> path, type_id type)
 void unmatched_rules::note_field(std::span<const std::string_view> path, std::size_t depth,
                                  type_id type) {
     const bool is_nested = depth + 1 < path.size();
-    for (auto [at, end] = by_field_.equal_range(path[depth]); at != end;) {
-        const rule& one = *at->second;
+    for (auto at = std::ranges::lower_bound(by_field_, path[depth], std::less<>(), &rule::field);
+         at != by_field_.end() && (*at)->field == path[depth];) {
+        const rule& one = **at;
         const bool has_other_type = one.type ? *one.type != type.kind : !is_register(type.kind);
         const bool misses = one.fits_key(path.front()) &&
                             (is_nested ? path.back() != one.field
@@ -84,10 +87,10 @@ void unmatched_rules::note_field(std::span<const std::string_view> path, std::si
 
 void unmatched_rules::note_key(std::span<const std::string_view> path, type_id type) {
     const std::string_view key = path.front();
-    const auto behind = by_whole_key_.upper_bound(key);
+    const auto behind = std::ranges::upper_bound(by_whole_key_, key, std::less<>(), &rule::key);
     if (behind == by_whole_key_.begin()) return;
     const auto nearest = std::prev(behind);
-    const rule& one = *nearest->second;
+    const rule& one = **nearest;
     if (key == one.key) {
         if (path.size() == 1 && one.field.empty() && in_force_->find(path, type) == nullptr)
             warn(one, path, why_other_type(type));
@@ -115,10 +118,8 @@ void unmatched_rules::sample(const keyspace& state) {
     auto add = [&](const rule* one) {
         prefixes.insert(std::string_view(one->key).substr(0, one->key.find('*')));
     };
-    for (const rules_by_name* some : {&by_field_, &by_whole_key_}) {
-        for (const auto& [name, one] : *some) add(one);
-    }
-    std::ranges::for_each(untyped_bounds_, add);
+    for (const auto* some : {&by_field_, &by_whole_key_, &untyped_bounds_})
+        std::ranges::for_each(*some, add);
     for (const std::string_view prefix : prefixes) {
         std::size_t keys_left = sampled_keys_max;
         std::size_t objects_left = sampled_objects_max;

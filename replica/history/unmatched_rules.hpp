@@ -3,7 +3,6 @@
 #include "replica/step/step_context.hpp"
 #include "resolve/rules.hpp"
 
-#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -32,7 +31,8 @@ public:
     void report(step_context& step);
 
 private:
-    using rules_by_name = std::multimap<std::string_view, const rule*>;
+    using rules_by_name =
+        std::vector<const rule*>; // sorted. Each area has its own, so they are small
 
     void note_field(std::span<const std::string_view> path, std::size_t depth, type_id type);
     void note_key(std::span<const std::string_view> path, type_id type);

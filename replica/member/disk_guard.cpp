@@ -45,7 +45,9 @@ disk_guard::disk_guard(area_set& areas)
       timer_(areas.member().run().make_timer([this] { tick(); })) {
     auto gauge = [&files = areas.member().files(), &store = areas.store()] {
         disk_space out = files.space();
-        out.free -= std::min(out.free, store.unwritten_bytes());
+        const std::uint64_t waiting = store.unwritten_bytes();
+        out.kept_for_root -= std::min(out.kept_for_root, waiting - std::min(waiting, out.free));
+        out.free -= std::min(out.free, waiting);
         return out;
     };
     budget_.follow(gauge, [this] { on_measured(); });
@@ -57,12 +59,14 @@ disk_guard::~disk_guard() { budget_.follow({}, {}); }
 
 // This is called inside the steps of all areas, so the work is left to a timer.
 void disk_guard::on_measured() {
-    if (!budget_.is_tight() && !was_low_) return;
+    const bool is_ample = !budget_.is_tight() && !was_low_;
+    if (is_ample && !budget_.follows_snapshot()) return;
     const std::uint64_t available = budget_.available_bytes();
     const bool has_news =
         budget_.is_low() != was_low_ || budget_.is_short() != was_short_ ||
         std::max(available, counted_at_bytes_) - std::min(available, counted_at_bytes_) >
             std::max(budget_.base_bytes() / 4, available / 8);
+    if (is_ample && !has_news) return;
     const instant when = areas_.now().after_ms(has_news                   ? 0
                                                : budget_.refuses_writes() ? refusing_tick_ms
                                                                           : disk_tick_ms);

@@ -1,6 +1,7 @@
 #include "replica/state/conflicts.hpp"
 
 #include "base/check.hpp"
+#include "base/limits.hpp"
 #include "replica/state/hidden_counters.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/state/paging/cold_keys.hpp"
@@ -8,7 +9,6 @@
 #include "resolve/decision_pass.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 namespace weft {
@@ -59,6 +59,12 @@ std::uint64_t bytes_of(const open_conflict& one) {
     return out;
 }
 
+std::uint64_t bytes_with_values(const open_conflict& one) {
+    std::uint64_t out = bytes_of(one);
+    for (const sibling& s : one.what.siblings) out += s.content ? s.content->content_bytes() : 0;
+    return out;
+}
+
 } // namespace
 
 std::vector<std::string> owned_path(std::span<const std::string_view> path) {
@@ -102,10 +108,10 @@ std::vector<sibling> conflict_index::siblings(const counter_store& rows) const {
 
 sibling conflict_index::written_by(dot at) const {
     sibling out{at, {}, std::nullopt};
-    if (auto who = known_.find(at.replica); who != known_.end()) {
-        out.member = who->second.member;
+    if (const member_name* who = known_.find(at.replica)) {
+        out.member = who->member;
         // A device states its region itself. Without a revision it counts, as at members of 0.6.0.
-        if (rules_.revision() == 0 || !is_device_name(out.member)) out.region = who->second.region;
+        if (rules_.revision() == 0 || !is_device_name(out.member)) out.region = who->region;
     }
     return out;
 }
@@ -205,7 +211,7 @@ open_conflict conflict_index::shown(const keyspace& state, open_conflict one) {
 conflict_index::conflict_index(weft::rules all) : rules_(std::move(all)) {}
 
 void conflict_index::know(replica_id id, const incarnation& who) {
-    known_[id] = {who.member, who.region};
+    known_.find_or_insert(id, [] { return member_name(); }) = {who.member, who.region};
 }
 
 conflict_index conflict_index::of_same_rules() const {
@@ -255,23 +261,28 @@ std::optional<reading> conflict_index::read(path_view path, type_id type,
     return found ? std::move(found->made.read) : std::nullopt;
 }
 
+conflict_index::counts conflict_index::counts::of(const open_conflict& one) {
+    const std::uint32_t bounds =
+        one.what.kind == conflict_kind::bound ? 1 : 0; // that is the last reason
+    return {one.waits() ? 1U : 0U, one.made.failed.size() > bounds ? 1U : 0U, bounds};
+}
+
+void conflict_index::counts::add(const counts& other, bool comes) {
+    const std::uint32_t step = comes ? 1 : UINT32_MAX; // the sums wrap around
+    waiting += step * other.waiting;
+    failing += step * other.failing;
+    out_of_bounds += step * other.out_of_bounds;
+}
+
 void conflict_index::count(const open_conflict& one, bool comes) {
     std::size_t step = comes ? 1 : std::size_t{0} - 1;
     bytes_ += step * bytes_of(one); // wraps around
     parked_.whole.reset();
-    if (one.waits()) {
-        waiting_ += step;
-        waiting_bytes_ += step * bytes_of(one);
-        for (const sibling& s : one.what.siblings)
-            waiting_bytes_ += step * (s.content ? s.content->content_bytes() : 0);
-    }
+    counts_.add(counts::of(one), comes);
     if (one.made.read && one.made.read->values.empty()) {
         hiding_ += step;
         if (one.what.kind == conflict_kind::write_write) hiding_values_ += step;
     }
-    bool bound = one.what.kind == conflict_kind::bound; // which is the last reason
-    if (bound) out_of_bounds_ += step;
-    if (one.made.failed.size() > (bound ? 1U : 0U)) failing_ += step;
 }
 
 // The conflict that a resolution settled. If the resolution removed all siblings of the conflict that was
@@ -390,9 +401,8 @@ void conflict_index::update(const keyspace& state, std::span<touched> where, std
     for (touched& each : where) {
         auto now = conflict_at(state, path_views(each.where.path), each.where.type);
         // A large change packs its own keys again.
-        if (state.is_paged() && now && !now->waits() &&
-            state.cold()->block_bytes_of(each.where.path.front()) > 0)
-            on_packed(each.where.path.front());
+        if (state.is_paged() && now && state.cold()->block_bytes_of(each.where.path.front()) > 0)
+            parked_.candidates.push_back(each.where.path.front());
         note(std::move(each), std::move(now), state, settled_by_write, stamp_ms, out);
     }
     if (!parked_.candidates.empty()) park_packed(state);
@@ -415,10 +425,9 @@ audit_entry dated_audit_of(const open_conflict& one, std::uint64_t rules_version
 
 std::vector<audit_entry> conflict_index::decisions() const {
     std::vector<audit_entry> out;
-    out.reserve(size());
     for_each({}, false, [&](const place&, const open_conflict& one) {
         out.push_back(dated_audit_of(one, rules_.version()));
-        return true;
+        return out.size() < limits::audits_at_once_max;
     });
     return out;
 }
@@ -443,28 +452,16 @@ std::optional<audit_entry> conflict_index::ended_by_rules(const keyspace& state,
                             rules_.version());
 }
 
-void conflict_index::date(std::span<const audit_entry> all) {
-    WEFT_CHECK(all.size() == size());
-    date_each([&all](audit_entry& one) { one.at = std::exchange(all, all.subspan(1)).front().at; });
-}
-
 void conflict_index::date_each(const std::function<void(audit_entry&)>& dates) {
-    std::vector<std::uint64_t> times_ms;
-    times_ms.reserve(size());
+    std::vector<std::uint64_t> ages_ms;
+    ages_ms.reserve(size());
     for_each({}, false, [&](const place&, const open_conflict& one) {
         audit_entry entry = dated_audit_of(one, rules_.version());
         dates(entry);
-        times_ms.push_back(entry.at.ms());
+        ages_ms.push_back(entry.at.ms());
         return true;
     });
-    auto next_ms = [at = times_ms.begin()]() mutable { return *at++; };
-    auto open = open_.begin();
-    for (auto& [key, parked] : parked_.all) {
-        for (; open != open_.end() && open->first.path.front() < key; ++open)
-            open->second.since_ms = next_ms();
-        for (std::uint64_t& since_ms : parked.since_ms) since_ms = next_ms();
-    }
-    for (; open != open_.end(); ++open) open->second.since_ms = next_ms();
+    set_ages(ages_ms);
 }
 
 void conflict_index::walk(const map_store& parent, std::vector<std::string_view>& path,
@@ -576,10 +573,6 @@ void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outc
 }
 
 void conflict_index::load(const keyspace& state, std::uint64_t newest_ms) {
-    load(state, newest_ms, true);
-}
-
-void conflict_index::load(const keyspace& state, std::uint64_t newest_ms, bool parks) {
     const decision_pass pass;
     std::vector<std::string_view> path;
     walk_all(
@@ -593,44 +586,58 @@ void conflict_index::load(const keyspace& state, std::uint64_t newest_ms, bool p
             count(*found, true);
             open_.emplace(place{owned_path(path), type}, std::move(*found));
         },
-        [&](std::string_view key) { parks ? park(state, key) : on_packed(key); });
+        [&](std::string_view key) { park(state, key); });
 }
 
-// Other rules give each conflict another id, so each is recorded and reported, also if it reads as before.
+// Other rules give each conflict another id, so subscribers hear of each, also if it reads as before.
 std::vector<std::string> conflict_index::adopt(const keyspace& state, weft::rules fresh,
                                                std::uint64_t stamp_ms, outcome& out) {
     const bool is_same_version = fresh.version() == rules_.version();
     const decision_pass pass;
-    while (!parked_.all.empty()) unpark(parked_.all.begin(), state);
-    std::map<place, open_conflict> before = std::exchange(open_, {});
-    waiting_ = failing_ = out_of_bounds_ = hiding_ = hiding_values_ = 0;
-    bytes_ = waiting_bytes_ = 0;
-    rules_ = std::move(fresh);
-    load(state, stamp_ms, false);
+    conflict_index before = std::exchange(*this, of_other_rules(std::move(fresh)));
+    shown_ = std::move(before.shown_);
+    load(state, stamp_ms);
 
-    std::set<std::string> keys;
-    for (auto& [where, now] : open_) {
-        const auto was = before.extract(where);
-        now.since_ms = was ? was.mapped().since_ms : stamp_ms;
-        if (was ? was.mapped().made.read != now.made.read : now.made.read.has_value())
-            keys.insert(where.path.front());
-        if (is_same_version && was && was.mapped().made == now.made) continue;
-        out.entries.push_back(audit_of(now.what, now.made, rules_.version()));
-        if (!out.tells) continue;
-        out.events.push_back({was ? conflict_event::kind::changed : conflict_event::kind::opened,
-                              shown(state, now),
-                              {}});
-        if (where.type == whole_name) shown_[where] = out.events.back().now.what;
-    }
-    for (auto& [where, was] : before) {
-        const read_scope pins(state);
-        if (was.made.read) keys.insert(where.path.front());
-        out.entries.push_back(
-            audit_of_settled(was.what, read(state, where), settled_by_new_rules, rules_.version()));
-        if (out.tells) out.events.push_back({conflict_event::kind::closed, std::move(was), {}});
-    }
-    park_packed(state);
-    return {keys.begin(), keys.end()};
+    std::vector<std::string> keys;
+    std::vector<std::uint64_t> ages_ms; // of the conflicts that are open now
+    std::size_t entries_left = limits::audits_at_once_max;
+    std::size_t event_bytes = 0;
+    for_each_of_both(
+        before, *this, [&](const place& where, const open_conflict* was, const open_conflict* now) {
+            const read_scope pins(state);
+            const std::optional<reading> none;
+            if (now != nullptr) ages_ms.push_back(was != nullptr ? was->since_ms : stamp_ms);
+            if ((was != nullptr ? was->made.read : none) !=
+                    (now != nullptr ? now->made.read : none) &&
+                (keys.empty() || keys.back() != where.path.front()))
+                keys.push_back(where.path.front());
+            const bool is_as_before = was != nullptr && now != nullptr && was->made == now->made;
+            if (!is_as_before && entries_left == 0) {
+                ++out.entries_left_out;
+            } else if (!is_as_before) {
+                --entries_left;
+                out.entries.push_back(
+                    now != nullptr ? audit_of(now->what, now->made, rules_.version())
+                                   : audit_of_settled(was->what, read(state, where),
+                                                      settled_by_new_rules, rules_.version()));
+            }
+            if (!out.tells || (is_as_before && is_same_version)) return;
+            event_bytes += bytes_with_values(now != nullptr ? *now : *was);
+            if (event_bytes > limits::rule_events_bytes_max) {
+                ++out.events_left_out;
+            } else if (now == nullptr) {
+                out.events.push_back({conflict_event::kind::closed, *was, {}});
+            } else {
+                out.events.push_back(
+                    {was != nullptr ? conflict_event::kind::changed : conflict_event::kind::opened,
+                     shown(state, *now),
+                     {}});
+                out.events.back().now.since_ms = ages_ms.back();
+                if (where.type == whole_name) shown_[where] = out.events.back().now.what;
+            }
+        });
+    set_ages(ages_ms);
+    return keys;
 }
 
 std::vector<conflict_index::place>

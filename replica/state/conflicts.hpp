@@ -1,4 +1,5 @@
 #pragma once
+#include "base/ordered_map.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/rights.hpp"
 #include "replica/state/sibling_listener.hpp"
@@ -52,8 +53,8 @@ struct resolution {
 //
 //   cost    read: the cost of the strategies if several writes stand, else one look-up. update: O(log n +
 //           siblings). rebuild: one pass over the state
-//   parked  If rules have decided all conflicts of a packed key, only their ages stay in memory, because an
-//           entry would keep the values alive. The rest is derived from the key again when somebody asks, or
+//   parked  Of the conflicts of a packed key, only their ages and counts stay in memory, because an entry
+//           would keep the values alive. The rest is derived from the key again when somebody asks, or
 //           before the key changes
 class conflict_index final : public sibling_listener {
 public:
@@ -81,6 +82,9 @@ public:
         std::vector<conflict_event> events;
         bool tells = false;  // somebody wants events
         bool records = true; // decisions become entries; false while a replay has other rules
+        // What `adopt` has left out, to bound its memory.
+        std::size_t entries_left_out = 0;
+        std::size_t events_left_out = 0;
     };
 
     // An empty index. `load` or `rebuild` fills it.
@@ -125,18 +129,17 @@ public:
     // is as old as its newest write, or as `newest_ms` if none of its writes is known.
     void load(const keyspace& state, std::uint64_t newest_ms);
     // Decides all conflicts again by other rules, and gives the keys that may read differently now, in order.
-    // Costs as much as `load`.
+    // It records only the decisions that differ. It holds the conflicts of one packed key at a time.
     [[nodiscard]] std::vector<std::string> adopt(const keyspace& state, weft::rules fresh,
                                                  std::uint64_t stamp_ms, outcome& out);
-    // An entry for each conflict, in order, with the time since when it is open.
+    // An entry for each of the first limits::audits_at_once_max conflicts, dated when it was opened.
     [[nodiscard]] std::vector<audit_entry> decisions() const;
     // For an entry about a conflict that is not open: the entry which says that new rules have ended it.
     // Nothing if its writes are gone, because then a write has ended it.
     [[nodiscard]] std::optional<audit_entry> ended_by_rules(const keyspace& state,
                                                             const audit_entry& last) const;
-    // Sets since when each conflict is open, from entries that `decisions` made.
-    void date(std::span<const audit_entry> all);
-    // Both in one pass, with one entry in memory at a time. `dates` may change the entry's time.
+    // Gives `dates` an entry for each conflict, one at a time. The time that it leaves there becomes the time
+    // since when that conflict is open.
     void date_each(const std::function<void(audit_entry&)>& dates);
 
     // Call when a subscriber comes: remembers how the open type clashes look, for their later events.
@@ -145,14 +148,22 @@ public:
     // All open conflicts, also those that a rule resolves. With parked ones it makes a whole copy, which is
     // valid until the next write. So weft itself uses the next three.
     [[nodiscard]] const std::map<place, open_conflict>& all() const;
-    // Those that are not parked: at least all that wait, fail or read as absent, and those of hot keys.
+    // Those that are not parked: at least all that read as absent, and those of hot keys.
     [[nodiscard]] const std::map<place, open_conflict>& in_memory() const { return open_; }
     // How many conflicts are open.
     [[nodiscard]] std::size_t size() const { return open_.size() + parked_.conflicts; }
     // Visits the conflicts from that place on, in order, until `visit` returns false.
     using visitor = std::function<bool(const place&, const open_conflict&)>;
-    // See `visitor`. With `skips_parked` it reads no key, and gives those of `in_memory`.
-    void for_each(const place& first, bool skips_parked, const visitor& visit) const;
+    // See `visitor`. With `only_waiting` it skips those that a rule has decided, and reads no key for them.
+    void for_each(const place& first, bool only_waiting, const visitor& visit) const;
+    // Whether the objects of that key have a conflict.
+    [[nodiscard]] bool has_conflicts(std::string_view key) const;
+    // Visits, in order, each place with a conflict in either index of one state. Null stands for none.
+    using pair_visitor = std::function<void(const place&, const open_conflict* in_one,
+                                            const open_conflict* in_other)>;
+    // See `pair_visitor`.
+    static void for_each_of_both(const conflict_index& one, const conflict_index& other,
+                                 const pair_visitor& visit);
 
     // Parks what can be parked of the keys that were packed since the last call. No place may be unsettled.
     void park_packed(const keyspace& state);
@@ -175,32 +186,38 @@ public:
     // objects themselves it tells whether the key reads as it did.
     [[nodiscard]] std::uint64_t hash_of_readings(const keyspace& state, std::string_view key) const;
     // Open conflicts that wait for a person.
-    [[nodiscard]] std::size_t waiting() const { return waiting_; }
+    [[nodiscard]] std::size_t waiting() const { return counts_.waiting; }
     // Open conflicts in which a strategy failed.
-    [[nodiscard]] std::size_t failing() const { return failing_; }
+    [[nodiscard]] std::size_t failing() const { return counts_.failing; }
     // Open conflicts whose value is outside a rule's bound.
-    [[nodiscard]] std::size_t out_of_bounds() const { return out_of_bounds_; }
+    [[nodiscard]] std::size_t out_of_bounds() const { return counts_.out_of_bounds; }
     // Whether a rule may make a register read as absent. Removes that earlier rules have kept count, too.
     [[nodiscard]] bool may_hide() const { return rules_.any_keeps_removes() || hiding_ > 0; }
     // Whether a strategy has read a register as absent although all its siblings have values.
     [[nodiscard]] bool hides_values() const { return hiding_values_ > 0; }
     // Whether a local write has to look at the conflicts on its path first.
     [[nodiscard]] bool guards_writes() const {
-        return !open_.empty() && (may_hide() || rules_.may_lack_function());
+        return size() > 0 && (may_hide() || rules_.may_lack_function());
     }
     // The memory that open conflicts take, about. It is part of what a state takes.
     [[nodiscard]] std::uint64_t state_bytes() const { return bytes_; }
     // By how much parking makes the memory smaller than that.
     [[nodiscard]] std::uint64_t saved_bytes() const { return parked_.saved_bytes; }
     // What the index takes however many keys are packed.
-    [[nodiscard]] std::uint64_t unpackable_bytes() const {
-        return waiting_bytes_ + parked_.own_bytes;
-    }
+    [[nodiscard]] std::uint64_t unpackable_bytes() const { return parked_.own_bytes; }
 
 private:
     struct member_name {
         std::string member;
         std::string region;
+    };
+    struct counts {
+        std::uint32_t waiting = 0;
+        std::uint32_t failing = 0;
+        std::uint32_t out_of_bounds = 0;
+
+        [[nodiscard]] static counts of(const open_conflict& one);
+        void add(const counts& other, bool comes);
     };
     using path_view = std::span<const std::string_view>;
     [[nodiscard]] std::vector<sibling> siblings(const counter_store& rows) const;
@@ -218,13 +235,13 @@ private:
                   const std::function<void(type_id)>& visit,
                   const std::function<void(std::string_view)>& after_key) const;
     void count(const open_conflict& one, bool comes);
-    void load(const keyspace& state, std::uint64_t newest_ms, bool parks);
 
     // conflicts_parked.cpp
     using found_conflicts = std::vector<std::pair<place, open_conflict>>;
     struct parked_key {
         std::vector<std::uint64_t> since_ms; // of each conflict, in order
         std::uint64_t counted_bytes = 0;     // their part of `bytes_`
+        counts counted;                      // and of `counts_`
     };
     using parked_map = std::map<std::string, parked_key, std::less<>>;
     struct parked_keys {
@@ -240,22 +257,22 @@ private:
     [[nodiscard]] found_conflicts conflicts_in(const keyspace& state, std::string_view key) const;
     [[nodiscard]] found_conflicts conflicts_of(const parked_map::value_type& parked,
                                                const keyspace& in) const;
+    [[nodiscard]] found_conflicts conflicts_of(std::string_view key) const; // parked or not
+    [[nodiscard]] const std::string* key_after(std::string_view key) const;
+    void set_ages(std::span<const std::uint64_t> since_ms); // of all conflicts, in order
     void count_parked(const parked_map::value_type& parked, bool comes);
     void park(const keyspace& state, std::string_view key);
     void unpark(parked_map::iterator parked, const keyspace& in);
     void unpark_changed(const keyspace& state, const std::optional<std::vector<std::string>>& keys);
 
     weft::rules rules_;
-    std::map<replica_id, member_name> known_;
+    ordered_map<replica_id, member_name> known_; // copies share it
     std::map<place, open_conflict> open_;
     std::map<place, conflict> shown_; // clashes as subscribers were shown them last
-    std::size_t waiting_ = 0;
-    std::size_t failing_ = 0;
-    std::size_t out_of_bounds_ = 0;
+    counts counts_;
     std::size_t hiding_ = 0; // open conflicts that read as absent
     std::size_t hiding_values_ = 0;
     std::uint64_t bytes_ = 0;
-    std::uint64_t waiting_bytes_ = 0; // of those that wait, with their values
     parked_keys parked_;
 };
 

@@ -1,18 +1,17 @@
-// How a conflict_index keeps the decided conflicts of packed keys out of memory.
-#include "base/check.hpp"
+// How a conflict_index keeps the conflicts of packed keys out of memory.
 #include "replica/state/conflicts.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 
 #include <algorithm>
 #include <mutex>
+#include <utility>
 
 namespace weft {
 namespace {
 
-// Only the thawing of a key with siblings is reported. A single write can cross a bound.
+// Reads and writes look for the conflicts that read as absent, and would have to unpack their keys.
 bool may_be_parked(const open_conflict& one) {
-    return one.what.siblings.size() > 1 && one.made.read && !one.made.read->values.empty() &&
-           one.made.failed.empty();
+    return !one.made.read || !one.made.read->values.empty();
 }
 
 } // namespace
@@ -32,10 +31,50 @@ conflict_index::found_conflicts conflict_index::conflicts_in(const keyspace& sta
 conflict_index::found_conflicts conflict_index::conflicts_of(const parked_map::value_type& parked,
                                                              const keyspace& in) const {
     found_conflicts out = conflicts_in(in, parked.first);
-    WEFT_CHECK(out.size() == parked.second.since_ms.size());
+    // Their number is as it was, unless the application's check of a bound has changed its mind.
+    const std::vector<std::uint64_t>& ages_ms = parked.second.since_ms;
     for (std::size_t at = 0; at < out.size(); ++at)
-        out[at].second.since_ms = parked.second.since_ms[at];
+        out[at].second.since_ms = ages_ms[std::min(at, ages_ms.size() - 1)];
     return out;
+}
+
+conflict_index::found_conflicts conflict_index::conflicts_of(std::string_view key) const {
+    if (const auto parked = parked_.all.find(key); parked != parked_.all.end())
+        return conflicts_of(*parked, *parked_.state);
+    found_conflicts out;
+    for (auto at = open_.lower_bound({{std::string(key)}, whole_name});
+         at != open_.end() && at->first.path.front() == key; ++at)
+        out.emplace_back(*at);
+    return out;
+}
+
+// The next key with a conflict; null if there is none.
+const std::string* conflict_index::key_after(std::string_view key) const {
+    const auto open = open_.lower_bound({{std::string(key) + '\0'}, whole_name});
+    const auto parked = parked_.all.upper_bound(key);
+    if (open != open_.end() &&
+        (parked == parked_.all.end() || open->first.path.front() < parked->first))
+        return &open->first.path.front();
+    return parked == parked_.all.end() ? nullptr : &parked->first;
+}
+
+bool conflict_index::has_conflicts(std::string_view key) const {
+    const auto open = open_.lower_bound({{std::string(key)}, whole_name});
+    return (open != open_.end() && open->first.path.front() == key) || parked_.all.contains(key);
+}
+
+void conflict_index::set_ages(std::span<const std::uint64_t> since_ms) {
+    auto set_next = [&since_ms](std::uint64_t& one) {
+        if (!since_ms.empty()) one = std::exchange(since_ms, since_ms.subspan(1)).front();
+    };
+    auto open = open_.begin();
+    for (auto& [key, parked] : parked_.all) {
+        for (; open != open_.end() && open->first.path.front() < key; ++open)
+            set_next(open->second.since_ms);
+        std::ranges::for_each(parked.since_ms, set_next);
+    }
+    for (; open != open_.end(); ++open) set_next(open->second.since_ms);
+    parked_.whole.reset();
 }
 
 void conflict_index::count_parked(const parked_map::value_type& parked, bool comes) {
@@ -48,6 +87,7 @@ void conflict_index::count_parked(const parked_map::value_type& parked, bool com
     parked_.own_bytes += step * own;
     parked_.saved_bytes += step * (one.counted_bytes - std::min(own, one.counted_bytes));
     bytes_ += step * one.counted_bytes;
+    counts_.add(one.counted, comes);
 }
 
 void conflict_index::park(const keyspace& state, std::string_view key) {
@@ -61,6 +101,7 @@ void conflict_index::park(const keyspace& state, std::string_view key) {
     const std::uint64_t before_bytes = bytes_;
     for (auto at = first; at != end; ++at) {
         parked.since_ms.push_back(at->second.since_ms);
+        parked.counted.add(counts::of(at->second), true);
         count(at->second, false);
     }
     parked.counted_bytes = before_bytes - bytes_;
@@ -79,7 +120,7 @@ void conflict_index::unpark(parked_map::iterator parked, const keyspace& in) {
 }
 
 void conflict_index::on_packed(std::string_view key) {
-    if (!rules_.empty()) parked_.candidates.emplace_back(key);
+    if (!open_.empty()) parked_.candidates.emplace_back(key);
 }
 
 void conflict_index::on_thaw(std::string_view key, const keyspace& decoded) {
@@ -117,20 +158,46 @@ void conflict_index::unpark_changed(const keyspace& state,
     }
 }
 
-void conflict_index::for_each(const place& first, bool skips_parked, const visitor& visit) const {
+void conflict_index::for_each(const place& first, bool only_waiting, const visitor& visit) const {
+    auto goes_on = [&](const place& where, const open_conflict& one) {
+        return (only_waiting && !one.waits()) || visit(where, one);
+    };
     auto open = open_.lower_bound(first);
-    auto parked = skips_parked
+    auto parked = only_waiting && counts_.waiting == 0
                       ? parked_.all.end()
                       : parked_.all.lower_bound(first.path.empty() ? "" : first.path.front());
     while (open != open_.end() || parked != parked_.all.end()) {
         if (parked == parked_.all.end() ||
             (open != open_.end() && open->first.path.front() < parked->first)) {
-            if (!visit(open->first, open->second)) return;
+            if (!goes_on(open->first, open->second)) return;
             ++open;
             continue;
         }
-        for (const auto& [where, one] : conflicts_of(*parked++, *parked_.state)) {
-            if (where >= first && !visit(where, one)) return;
+        const auto& key = *parked++;
+        if (only_waiting && key.second.counted.waiting == 0) continue;
+        for (const auto& [where, one] : conflicts_of(key, *parked_.state)) {
+            if (where >= first && !goes_on(where, one)) return;
+        }
+    }
+}
+
+void conflict_index::for_each_of_both(const conflict_index& one, const conflict_index& other,
+                                      const pair_visitor& visit) {
+    for (std::string_view key;;) {
+        const std::string* of_one = one.key_after(key);
+        const std::string* of_other = other.key_after(key);
+        if (of_one == nullptr && of_other == nullptr) return;
+        key =
+            of_other == nullptr || (of_one != nullptr && *of_one < *of_other) ? *of_one : *of_other;
+        const found_conflicts left = one.conflicts_of(key);
+        const found_conflicts right = other.conflicts_of(key);
+        for (auto a = left.begin(), b = right.begin(); a != left.end() || b != right.end();) {
+            const bool takes_left = b == right.end() || (a != left.end() && a->first <= b->first);
+            const bool takes_right = a == left.end() || (b != right.end() && b->first <= a->first);
+            visit(takes_left ? a->first : b->first, takes_left ? &a->second : nullptr,
+                  takes_right ? &b->second : nullptr);
+            if (takes_left) ++a;
+            if (takes_right) ++b;
         }
     }
 }

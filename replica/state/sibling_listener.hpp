@@ -5,7 +5,7 @@ namespace weft {
 
 class keyspace;
 
-// Hears from a keyspace when a key with concurrent writes leaves the memory, and before it may change.
+// Hears from a keyspace when a key, which may have a conflict, leaves the memory, and before it may change.
 class sibling_listener {
 public:
     // The key is being packed. The keyspace must not be read yet.

@@ -23,8 +23,10 @@ void raise_to(std::atomic<std::uint64_t>& number, std::uint64_t least) {
 
 } // namespace
 
-disk_budget::disk_budget(disk_space now, bool keeps_snapshot_room)
-    : keeps_snapshot_room_(keeps_snapshot_room), size_(now.size), free_(now.free) {
+disk_budget::disk_budget(disk_space now, std::optional<bool> keeps_snapshot_room)
+    : may_keep_snapshot_room_(keeps_snapshot_room.value_or(true)),
+      keeps_snapshot_room_(keeps_snapshot_room.value_or(false)), size_(now.size), free_(now.free),
+      kept_for_root_(now.kept_for_root) {
     judge();
 }
 
@@ -62,8 +64,13 @@ std::uint64_t disk_budget::floor_bytes(disk_use what, std::uint64_t size) const 
     return base / 64;
 }
 
+// The blocks that the file system keeps for root serve only the way out, and no new data.
+std::uint64_t disk_budget::free_bytes_for(disk_use what) const {
+    return free_ + (what == disk_use::growth ? 0 : kept_for_root_.load());
+}
+
 bool disk_budget::fits(disk_use what, std::uint64_t size) const {
-    return !is_known() || available_bytes() >= floor_bytes(what, size) + size;
+    return !is_known() || less_by(free_bytes_for(what), claimed_) >= floor_bytes(what, size) + size;
 }
 
 std::uint64_t disk_budget::low_bytes() const {
@@ -101,7 +108,7 @@ std::string disk_budget::remedy_without_deleting() const {
 }
 
 std::string disk_budget::remedy() const {
-    const std::uint64_t available = available_bytes();
+    const std::uint64_t available = less_by(free_bytes_for(disk_use::deletion), claimed_);
     if (available < base_bytes() / 3 + deletion_bytes_ / 2) return remedy_without_deleting();
     const std::lock_guard hold(mutex_);
     const std::string& area = demand_.largest_area;
@@ -111,7 +118,7 @@ std::string disk_budget::remedy() const {
     const std::uint64_t excess =
         less_by(snapshot, less_by(available, floor_bytes(use, UINT64_MAX)));
     const std::uint64_t of_copies = less_by(demand_.blocked_copies_bytes, available);
-    const std::uint64_t lacking = less_by(low_bytes(), available);
+    const std::uint64_t lacking = less_by(low_bytes(), available_bytes());
     const std::string add =
         "add " + rounded_bytes(std::max({excess, of_copies, lacking})) + " to the disk";
     if (demand_.is_read_only) {
@@ -130,7 +137,11 @@ std::string disk_budget::remedy() const {
     }
     if (excess == 0) {
         return "Deletions work: delete about " + rounded_bytes(lacking) +
-               " of this node's data or of other files, or " + add;
+               " of this node's data or of other files, or " + add +
+               (keeps_snapshot_room_
+                    ? ". With --no-keep-snapshot-room, data may also take the " +
+                          rounded_bytes(snapshot) + " that are kept for the next snapshot"
+                    : "");
     }
     return "Deletions work: delete about " + rounded_bytes(excess) + " of the " +
            rounded_bytes(snapshot) + " of data in " + where +
@@ -147,6 +158,7 @@ void disk_budget::measure(disk_claim* written) {
         const disk_space now = gauge_();
         size_ = now.size;
         free_ = now.free;
+        kept_for_root_ = now.kept_for_root;
     }
     if (written != nullptr) written->release();
     judge();
@@ -163,6 +175,8 @@ void disk_budget::set_demand(disk_demand what) {
     deletion_bytes_ = std::min(what.deletion_bytes, size_ / 2);
     cleaning_bytes_ = std::min(what.cleaning_bytes, size_ / 8);
     snapshot_bytes_ = what.snapshot_bytes;
+    if (may_keep_snapshot_room_ && available_bytes() >= low_bytes() + what.snapshot_bytes)
+        keeps_snapshot_room_ = true;
     const std::lock_guard hold(mutex_);
     demand_ = std::move(what);
 }
@@ -171,7 +185,7 @@ void disk_budget::set_demand(disk_demand what) {
 bool disk_claim::add(disk_use what, std::uint64_t size) {
     if (!of_ || !of_->is_known()) return true;
     const std::uint64_t claimed = of_->claimed_ += size;
-    if (of_->free_ < claimed + of_->floor_bytes(what, size)) {
+    if (of_->free_bytes_for(what) < claimed + of_->floor_bytes(what, size)) {
         of_->claimed_ -= size;
         return false;
     }
@@ -187,7 +201,9 @@ void disk_claim::spend(std::uint64_t size) {
     if (size_ == 0) return;
     size = std::min(size, size_);
     size_ -= size;
-    of_->free_ = less_by(of_->free_, size); // until it is measured again
+    // Until it is measured again.
+    of_->kept_for_root_ = less_by(of_->kept_for_root_, less_by(size, of_->free_));
+    of_->free_ = less_by(of_->free_, size);
     of_->claimed_ -= size;
 }
 

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <string>
 
 namespace weft {
@@ -42,8 +43,9 @@ struct disk_demand {
 // A disk of unknown size is none of these.
 class disk_budget {
 public:
-    // With `keeps_snapshot_room` the reserve also holds the largest snapshot.
-    disk_budget(disk_space now, bool keeps_snapshot_room);
+    // With `keeps_snapshot_room` the reserve also holds the largest snapshot. Unset, it does so from the
+    // first moment when that fits.
+    disk_budget(disk_space now, std::optional<bool> keeps_snapshot_room);
 
     // The part of the reserve that depends only on the size of the disk.
     [[nodiscard]] static std::uint64_t base_bytes_of(std::uint64_t size);
@@ -52,6 +54,8 @@ public:
     // What is free, and not claimed.
     [[nodiscard]] std::uint64_t available_bytes() const;
 
+    // Whether the size of the next snapshot matters, also while the disk is not tight.
+    [[nodiscard]] bool follows_snapshot() const { return is_known() && may_keep_snapshot_room_; }
     [[nodiscard]] bool is_known() const { return size_ > 0; }
     [[nodiscard]] bool is_tight() const { return is_tight_.load(std::memory_order_relaxed); }
     [[nodiscard]] bool is_low() const { return is_low_; }
@@ -84,13 +88,16 @@ private:
     friend class disk_claim;
 
     [[nodiscard]] std::uint64_t floor_bytes(disk_use what, std::uint64_t size) const;
+    [[nodiscard]] std::uint64_t free_bytes_for(disk_use what) const;
     [[nodiscard]] std::uint64_t low_bytes() const;
     void poll_now(instant now, disk_claim& written);
     void judge();
 
-    const bool keeps_snapshot_room_;
+    const bool may_keep_snapshot_room_;
+    std::atomic<bool> keeps_snapshot_room_;
     std::atomic<std::uint64_t> size_;
     std::atomic<std::uint64_t> free_;
+    std::atomic<std::uint64_t> kept_for_root_;
     std::atomic<std::uint64_t> claimed_{0};
     std::atomic<std::uint64_t> refused_bytes_{0};
     std::atomic<std::uint64_t> awaited_bytes_{0};

@@ -269,23 +269,23 @@ result<tree_editor::purged> tree_editor::purge(std::string_view key, bool in_par
 
     // `now_` stays as it is meanwhile, because nothing reads the tree.
     purged out;
-    std::vector<std::pair<std::string_view, bool>> left{
-        {*top, false}}; // true once its children are above it
-    while (!left.empty()) {
-        const std::string_view id = left.back().first;
-        if (!std::exchange(left.back().second, true)) {
-            for (const node_entry child : now_->order().entries_below(id))
-                left.emplace_back(child.id(), false);
-            continue;
-        }
-        left.pop_back();
-        if (id == tree_trash) break;
+    // Each node comes behind its children, and the last child first.
+    const child_order& order = now_->order();
+    auto deepest = [&](std::string_view id) {
+        while (const auto child = order.last_child(id)) id = child->id();
+        return id;
+    };
+    for (std::string_view id = deepest(*top); id != tree_trash;) {
         const auto& written = t_.core_.data.history.own().run();
         if (in_part && out.count > 0 &&
             (t_.is_full() || written.change_operations() >= limits::purge_operations))
             return purged{out.count, false};
         if (auto done = t_.map(key_of(id)).remove(); !done) return fail(done.error());
         ++out.count;
+        if (id == *top) break;
+        const node_entry entry = now_->entry_of(id).value();
+        const auto before = order.previous_sibling(entry);
+        id = before ? deepest(before->id()) : entry.parent();
     }
     return out;
 }

@@ -197,7 +197,8 @@ struct replica_options {
     std::vector<strategy> resolvers = {};
     // Writes that add data are refused as soon as the next snapshot would not fit on the disk. Data can then
     // take less than half of the disk, but a small deletion ends the refusal: docs/disk.md.
-    bool keep_snapshot_room = false;
+    // Unset, it turns on as soon as that snapshot fits, so that a node whose disk is half full takes writes.
+    std::optional<bool> keep_snapshot_room = {};
     // On loopback, every user of this machine may do everything without a login: at `listen`, and at the
     // servers of weft::serve. Otherwise only the user of this process and root may: docs/security.md.
     bool trust_local_users = false;

@@ -85,7 +85,7 @@ private:
     }
 
     void write_text(const sequence& items) {
-        for (const text_part& part : text_parts(items)) {
+        for_each_text_part(items, [&](const text_part& part) {
             out_.text(part.text);
             encode(out_, part.embedded);
             out_.varint(part.attributes.size());
@@ -93,7 +93,8 @@ private:
                 out_.text(name);
                 encode(out_, content);
             }
-        }
+            return true;
+        });
     }
 
     void write_list(const map_store& around, const object& list) {

@@ -66,7 +66,8 @@ public:
             return {};
         };
     }
-    [[nodiscard]] auto flag(bool& into) const {
+    template <class Flag> // bool, or an optional one
+    [[nodiscard]] auto flag(Flag& into) const {
         return [this, &into](const toml::node& there) -> result<void> {
             auto content = there.value_exact<bool>();
             if (!content) return fail(at(there, "expected true or false"));

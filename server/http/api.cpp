@@ -479,8 +479,10 @@ http_response api::object_at(const http_request& request) const {
         const object& chosen = *state.find(path, there.front());
         // The size is checked first, because the replica is locked while the JSON is built.
         const map_store& around = *state.around(path);
-        if (text_bytes(around, {path.back(), there.front()}, limits::http_answer_bytes_max) >
-            limits::http_answer_bytes_max) {
+        constexpr std::size_t most = limits::http_answer_bytes_max;
+        if (text_bytes(around, {path.back(), there.front()}, most) +
+                (*parts ? parts_bytes(chosen, most) : 0) >
+            most) {
             refused = refusal(413, too_large(key, there.front(), chosen));
             return;
         }

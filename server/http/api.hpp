@@ -136,6 +136,9 @@ public:
         std::function<void()> end;
         std::shared_ptr<change_feed> feed;
         std::uint32_t alive_s = 0;
+        // Set for a tree, whose lines are made as the client reads them. It gives some lines, if there are
+        // any now. `on_line` then gets only empty texts, which say that there may be more.
+        std::function<result<std::string>()> more_lines = {};
     };
     [[nodiscard]] static bool is_watch(const http_request& request);
     [[nodiscard]] result<watching> watch(const http_request& request, change_callback on_change,

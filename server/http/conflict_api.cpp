@@ -66,23 +66,21 @@ api::page_of_conflicts(const http_request& request, const conflict_index::place&
         std::size_t page_bytes = 0;
         std::string last;
         const bool resumes = after && first < *after;
-        now.conflicts.for_each(resumes ? *after : first, !all,
-                               [&](const conflict_index::place& where, const open_conflict& one) {
-                                   if (!within(where)) return false;
-                                   if ((resumes && where == *after) ||
-                                       is_reserved(where.path.front()) || (!all && !one.waits()))
-                                       return true;
-                                   if (out.size() == *most ||
-                                       page_bytes >= limits::http_keys_bytes_max) {
-                                       next = last;
-                                       return false;
-                                   }
-                                   out.push_back(json_of(conflict_index::shown(now.objects, one),
-                                                         now.conflicts.rules().version(), now_ms));
-                                   page_bytes += text_bytes(one);
-                                   last = to_text(where);
-                                   return true;
-                               });
+        now.conflicts.for_each(
+            resumes ? *after : first, !all,
+            [&](const conflict_index::place& where, const open_conflict& one) {
+                if (!within(where)) return false;
+                if ((resumes && where == *after) || is_reserved(where.path.front())) return true;
+                if (out.size() == *most || page_bytes >= limits::http_keys_bytes_max) {
+                    next = last;
+                    return false;
+                }
+                out.push_back(json_of(conflict_index::shown(now.objects, one),
+                                      now.conflicts.rules().version(), now_ms));
+                page_bytes += text_bytes(one);
+                last = to_text(where);
+                return true;
+            });
     });
     if (!read) return refusal(read.error());
     if (out.empty() && request.area) {

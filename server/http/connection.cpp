@@ -361,6 +361,13 @@ void http_connection::done_with_body() {
 void http_connection::find_room_for(http_response& response) {
     std::size_t size = response.body.size();
     if (size <= limits::http_large_answer_bytes || response.more) return;
+    if (size > buffers_->third()) { // asking again would not help
+        response = refusal(
+            413, {errc::over_limit, "an answer of " + std::to_string(size) + " bytes, limit " +
+                                        std::to_string(buffers_->third()) +
+                                        ": ask for less, or raise --buffer-bytes-max"});
+        return;
+    }
     if (buffers_->answer_bytes + size > buffers_->third()) {
         response = refusal(
             503, {errc::over_budget, "no room for an answer of " + std::to_string(size) +

@@ -31,8 +31,10 @@ std::optional<json::object> list_object(const state_view& state, std::string_vie
                                         const object& there, listed_as how) {
     json::object out{{"key", key}, {"type", to_string(type)}};
     const map_store& all = state.objects.root_of(key);
-    if (text_bytes(all, {key, type}, limits::http_answer_bytes_max) >
-        limits::http_answer_bytes_max) {
+    constexpr std::size_t most = limits::http_answer_bytes_max;
+    if (text_bytes(all, {key, type}, most) +
+            (how == listed_as::exported ? parts_bytes(there, most) : 0) >
+        most) {
         out["error"] = json_of(too_large(key, type, there)).at("error");
         return out;
     }
@@ -98,6 +100,7 @@ object_page list_objects(const state_view& state, std::string_view prefix, std::
         if (auto one = list_object(state, key, type, at->value, how))
             out.objects.push_back(std::move(*one));
         size += key.size() + text_bytes(at.around(), {key, type}, limits::http_page_bytes);
+        if (how == listed_as::exported) size += parts_bytes(at->value, limits::http_page_bytes);
         return out.objects.size() < most && size < limits::http_page_bytes;
     });
     return out;

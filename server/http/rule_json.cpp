@@ -1,6 +1,7 @@
 #include "server/http/rule_json.hpp"
 
 #include "base/known_names.hpp"
+#include "base/limits.hpp"
 #include "json/values.hpp"
 #include "resolve/rule_codec.hpp"
 
@@ -60,12 +61,14 @@ result<void> take_rule_setting(std::string_view name, const json::value& content
 result<resolver> parse_with_customs(std::string_view text, std::span<const strategy> known) {
     constexpr std::string_view opening = "custom(";
     std::vector<strategy> named;
-    for (std::size_t at = text.find(opening); at != text.npos; at = text.find(opening, at + 1)) {
+    for (std::size_t at = text.find(opening);
+         at != text.npos && named.size() <= limits::strategies_max;) {
         const std::size_t end = text.find(')', at);
         if (end != text.npos && end > at + opening.size())
             named.push_back({.name = std::string(text.substr(at, end + 1 - at)),
                              .resolve = {},
                              .is_missing = true});
+        at = text.find(opening, end);
     }
     auto parsed = parse_resolver(text, named);
     if (!parsed) return parsed;
@@ -98,6 +101,7 @@ json::value settings_of(const rules& all) {
 
 result<rules> rules_from_settings(const json::value& all) {
     if (!all.is_array()) return fail(errc::invalid_argument, "expected an array of rules");
+    if (auto fits = rules::check_count(all.get_array().size()); !fits) return fail(fits.error());
     std::vector<rule> out;
     for (const json::value& one : all.get_array()) {
         const std::string where = "rule " + std::to_string(out.size() + 1) + ": ";

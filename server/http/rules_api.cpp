@@ -1,4 +1,5 @@
 // GET and POST /v1/rules: docs/http.md.
+#include "base/limits.hpp"
 #include "json/values.hpp"
 #include "replica/api/rules_in_force.hpp"
 #include "server/http/api.hpp"
@@ -62,6 +63,12 @@ void api::answer_rules(const http_request& request, const reply_function& reply)
     if (request.method == "POST") {
         auto is_dry = flag(request, "dry_run");
         if (!is_dry) return reply(refusal(is_dry.error()));
+        // Stored rules are one value, and their JSON is hardly four times as long.
+        if (constexpr std::size_t most = 4 * limits::value_bytes_max; request.body.size() > most) {
+            return reply(
+                refusal({errc::over_limit, "rules of " + std::to_string(request.body.size()) +
+                                               " bytes, limit " + std::to_string(most)}));
+        }
         const auto body = parse_json(request.body);
         auto fresh = body ? rules_from_settings(*body) : fail(body.error());
         if (!fresh) return reply(refusal(fresh.error()));

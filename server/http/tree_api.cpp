@@ -14,6 +14,7 @@ namespace json = boost::json;
 namespace {
 
 constexpr std::size_t label_bytes_max = 200;
+constexpr std::size_t lines_at_once = 100; // other watchers wait meanwhile
 
 result<std::string> tree_prefix_of(const http_request& request) {
     if (const auto prefix = request.find_parameter("prefix")) return std::string(*prefix);
@@ -37,6 +38,19 @@ json::value label_of(const frozen_object& node, std::string_view field) {
 
 json::value key_or_null(const std::string& key) {
     return key.empty() ? json::value() : json::value(key);
+}
+
+std::string line_of(const tree_change& one, std::string_view label_field) {
+    return to_text(json::object{
+               {"what", to_string(one.what)},
+               {"key", one.key},
+               {"label", one.object ? label_of(*one.object, label_field) : json::value()},
+               {"parent", key_or_null(one.parent)},
+               {"at", one.at},
+               {"from_parent", key_or_null(one.from_parent)},
+               {"from", one.from},
+               {"is_last", one.is_last}}) +
+           "\n";
 }
 
 result<tree_range> range_of(const http_request& request) {
@@ -81,8 +95,8 @@ http_response answer_tree(const replica& area, const http_request& request) {
                            {"size", now->size()}});
 }
 
-result<scoped_subscription> watch_tree(replica& area, const http_request& request,
-                                       line_callback on_line) {
+result<api::watching> watch_tree(replica& area, const http_request& request,
+                                 const line_callback& on_line) {
     for (const char* name : {"from", "conflicts", "presence", "waiting", "pending", "sql"}) {
         if (request.find_parameter(name))
             return fail(errc::invalid_argument,
@@ -90,20 +104,27 @@ result<scoped_subscription> watch_tree(replica& area, const http_request& reques
     }
     const std::string prefix(request.parameter("tree"));
     if (auto may = permit_key(request.by, prefix); !may) return fail(may.error());
-    return tree_nodes(area, prefix)
-        .on_change([on_line = std::move(on_line),
-                    field = std::string(request.parameter("label"))](const tree_change& one) {
-            on_line(to_text(json::object{
-                        {"what", to_string(one.what)},
-                        {"key", one.key},
-                        {"label", one.object ? label_of(*one.object, field) : json::value()},
-                        {"parent", key_or_null(one.parent)},
-                        {"at", one.at},
-                        {"from_parent", key_or_null(one.from_parent)},
-                        {"from", one.from},
-                        {"is_last", one.is_last}}) +
-                    "\n");
-        });
+    const tree_nodes nodes(area, prefix);
+    if (const auto now = nodes.view(); !now && now.error().code != errc::not_here_yet)
+        return fail(now.error());
+    auto more_lines = [feed = std::make_shared<tree_feed>(nodes.feed()),
+                       field = std::string(request.parameter("label"))]() -> result<std::string> {
+        std::string out;
+        for (std::size_t count = 0; count < lines_at_once; ++count) {
+            const auto one = feed->next();
+            if (!one && out.empty() && one.error().code != errc::not_here_yet)
+                return fail(one.error());
+            if (!one || !*one) break;
+            out += line_of(**one, field);
+        }
+        return out;
+    };
+    auto touches = area.on_touch(prefix, [on_line] { on_line({}); });
+    if (!touches) return fail(touches.error());
+    return api::watching{
+        .end = [kept = std::make_shared<scoped_subscription>(std::move(*touches))] { kept->end(); },
+        .feed = nullptr,
+        .more_lines = std::move(more_lines)};
 }
 
 void api::purge(const http_request& request, const reply_function& reply) {

@@ -8,7 +8,7 @@ namespace weft {
 // GET /v1/tree. The first one for a prefix reads all its nodes.
 [[nodiscard]] http_response answer_tree(const replica& area, const http_request& request);
 // GET /v1/watch with `tree`.
-[[nodiscard]] result<scoped_subscription> watch_tree(replica& area, const http_request& request,
-                                                     line_callback on_line);
+[[nodiscard]] result<api::watching> watch_tree(replica& area, const http_request& request,
+                                               const line_callback& on_line);
 
 } // namespace weft

@@ -30,7 +30,9 @@ net::awaitable<void> http_connection::watch(http_request request, std::string be
     rented<watcher> box(context_, buffers_, newest_, !request.parameter("from").empty());
     auto subscribed = routes_.watch(
         request, [box = box.shared()](const change_event& change) { box->put(change); },
-        [box = box.shared()](std::string line) { box->put(std::move(line)); },
+        [box = box.shared()](std::string line) {
+            line.empty() ? box->wake() : box->put(std::move(line));
+        },
         [box = box.shared()](error why) { box->end(std::move(why)); });
     if (!subscribed) {
         string_response out = wire_response(refusal(subscribed.error()), false);
@@ -62,6 +64,16 @@ net::awaitable<void> http_connection::watch(http_request request, std::string be
     stream_->expires_never(); // write_slice waits as long as is right
     while (!box->gone) {
         box->take();
+        if (box->slice.empty() && subscribed->more_lines) {
+            co_await net::post(context_,
+                               net::use_awaitable); // a quick client must not keep the thread
+            if (const auto lines = subscribed->more_lines()) {
+                box->append_lines(*lines);
+            } else {
+                box->end(lines.error());
+            }
+            if (box->slice.empty()) box->take();
+        }
         bool sent = true;
         if (!box->slice.empty()) {
             sent = co_await write_slice(box.shared().get());

@@ -73,7 +73,9 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
         return watching{[kept] { kept->end(); }, nullptr, alive_s};
     };
     if (request.find_parameter("tree")) {
-        return while_kept(watch_tree(area, request, std::move(on_line)));
+        auto made = watch_tree(area, request, on_line);
+        if (made) made->alive_s = *alive_s;
+        return made;
     }
     if (request.find_parameter("sql")) {
         if (sql_watches_.use_count() > static_cast<long>(limits::sql_watches_max)) {

@@ -5,6 +5,9 @@
 // The limits of the Redis server. Keys, values and transactions have the limits of base/limits.hpp.
 namespace weft::redis_bounds {
 
+// `most`, or less in a process that may have little memory: that memory divided by `parts`.
+[[nodiscard]] std::size_t fitted(std::size_t most, std::size_t parts);
+
 inline constexpr int databases = 16;
 inline constexpr std::size_t clients_max = 10'000;
 
@@ -21,11 +24,11 @@ inline constexpr int stranger_s_max = 10;
 
 // Bounds the answers that one client has not read. Many clients read nothing until they have sent a whole
 // pipeline.
-inline constexpr std::size_t unread_bytes_max = 256U << 20U;
+[[nodiscard]] inline std::size_t unread_bytes_max() { return fitted(256U << 20U, 16); }
 inline constexpr std::size_t unread_messages_bytes_max = 32U << 20U; // then a subscriber is closed
 // Bounds the buffers of all clients together. Beyond it, a client whose buffers grow above `own_bytes` is
 // closed.
-inline constexpr std::size_t buffered_bytes_max = 768U << 20U;
+[[nodiscard]] inline std::size_t buffered_bytes_max() { return fitted(768U << 20U, 4); }
 inline constexpr std::size_t own_bytes = 64U << 10U;
 
 // Commands of one pipeline that run under one lock, and the size of their answers.
@@ -37,7 +40,7 @@ inline constexpr std::size_t readers = 2;                    // those threads
 inline constexpr std::size_t read_bytes_at_once = 4U << 20U; // the same for a larger answer
 // How much one command may read, and copy for its answer. Both also apply in a reader thread.
 inline constexpr std::size_t elements_max = 10'000'000;
-inline constexpr std::size_t gathered_bytes_max = 128U << 20U;
+[[nodiscard]] inline std::size_t gathered_bytes_max() { return fitted(128U << 20U, 32); }
 // How many elements a write may read. All other clients wait for it.
 inline constexpr std::size_t elements_in_write_max = 2'000'000;
 // APPEND turns a longer string into a text, so that it writes only the new bytes.

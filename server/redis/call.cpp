@@ -103,9 +103,9 @@ void redis_call::gathers(std::size_t size) {
     gathered_bytes += size + beside_element;
     if (may_move_aside && gathered_bytes > redis_bounds::read_bytes_at_once)
         throw too_much_at_once{};
-    if (gathered_bytes <= redis_bounds::gathered_bytes_max) return;
+    if (gathered_bytes <= redis_bounds::gathered_bytes_max()) return;
     refuse("this command needs more than " +
-           std::to_string(redis_bounds::gathered_bytes_max >> 20U) +
+           std::to_string(redis_bounds::gathered_bytes_max() >> 20U) +
            " MiB for its elements; ask for fewer, or scan");
 }
 

@@ -29,8 +29,10 @@ void redis_reply_writer::error(std::string_view text) {
 
 void redis_reply_writer::bulk(std::string_view content) {
     if (bytes.size() > size_at_once_max) throw too_much_at_once{};
-    if (bytes.size() > redis_bounds::unread_bytes_max) {
-        throw redis_error{"ERR more than " + std::to_string(redis_bounds::unread_bytes_max >> 20U) +
+    if (bytes.size() > redis_bounds::answer_bytes_at_once &&
+        bytes.size() > redis_bounds::unread_bytes_max()) {
+        throw redis_error{"ERR more than " +
+                          std::to_string(redis_bounds::unread_bytes_max() >> 20U) +
                           " MiB of answers wait for this client; read them, or ask for less"};
     }
     head('$', content.size());

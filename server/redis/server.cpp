@@ -153,8 +153,9 @@ private:
     }
 
     [[nodiscard]] bool is_held_up() const {
-        return unsent_bytes() > (session_->client.is_admitted() ? redis_bounds::unread_bytes_max / 2
-                                                                : redis_bounds::stranger_bytes_max);
+        return unsent_bytes() > (session_->client.is_admitted()
+                                     ? redis_bounds::unread_bytes_max() / 2
+                                     : redis_bounds::stranger_bytes_max);
     }
 
     // Runs one share of the session's work. The answers are sent once the other clients that are ready have
@@ -228,7 +229,7 @@ private:
         bool grows = now > counted_bytes_;
         server_.buffered_bytes += now - std::exchange(counted_bytes_, now);
         if (!grows || now <= redis_bounds::own_bytes ||
-            server_.buffered_bytes <= redis_bounds::buffered_bytes_max)
+            server_.buffered_bytes <= redis_bounds::buffered_bytes_max())
             return true;
         server_.refused.add(
             "--redis", "the buffers of all clients are full, so one with large ones is closed");

@@ -101,7 +101,7 @@ class SmallVolume(Case):
         raise AssertionError("the disk does not fill")
 
     def test_deleting_as_much_as_the_error_says_is_enough(self):
-        node = self.open(16 << 20, "--snapshot-log-bytes", "0")
+        node = self.open(16 << 20, "--no-keep-snapshot-room", "--snapshot-log-bytes", "0")
         count, _ = self.fill(node)
         self.assertGreater(count * READING_BYTES, 0.9 * (16 << 20))
         amount = re.compile(r"delete about ([\d.]+) (\w+) of the")
@@ -119,14 +119,28 @@ class SmallVolume(Case):
         node.do("compact")
 
     def test_with_room_for_a_snapshot_a_small_deletion_is_enough(self):
-        node = self.open(16 << 20, "--keep-snapshot-room", "--snapshot-log-bytes", "0")
-        count, _ = self.fill(node)
+        node = self.open(16 << 20, "--snapshot-log-bytes", "0")
+        count, refusal = self.fill(node)
+        self.assertIn("--no-keep-snapshot-room", refusal)
         self.assertTrue(0.4 < count * READING_BYTES / (16 << 20) < 0.5, count)
         self.assertEqual(node.ops(*deletions(0, count // 5))[0], 200)
         eventually("room", lambda: node.ops(*readings(20_000, 100))[0] == 200)
 
+    def test_a_node_that_starts_more_than_half_full_takes_writes(self):
+        node = self.open(16 << 20, "--no-keep-snapshot-room", "--snapshot-log-bytes", "0")
+        for first in range(0, 2_400, 10):  # 57 % of the volume
+            self.assertEqual(node.ops(*readings(first, 10))[0], 200)
+        node.stop()
+        node.words.remove("--no-keep-snapshot-room")
+        node.start()
+        for first in range(2_400, 3_000, 10):
+            self.assertEqual(node.ops(*readings(first, 10))[0], 200)
+        node.stop()
+        node.start("--keep-snapshot-room")
+        eventually("a refusal", lambda: node.ops(*readings(0, 10))[0] == 507)
+
     def test_a_volume_without_a_free_byte_says_how_many_to_add(self):
-        node = self.open(16 << 20, "--snapshot-log-bytes", "0")
+        node = self.open(16 << 20, "--no-keep-snapshot-room", "--snapshot-log-bytes", "0")
         self.fill(node)
         node.kill()
         with open(node.dir / "filler", "wb", buffering=0) as file, self.assertRaises(OSError):

@@ -281,6 +281,16 @@ problems check_decisions(const host& one, std::span<const audit_entry> trail) {
     };
     for (const auto& [where, there] : open) {
         if (known.contains(audit_of(there.what, there.made, rules).id)) continue;
+        // Earlier rules may have decided it alike.
+        const auto last =
+            std::ranges::find(trail.rbegin(), trail.rend(), std::pair(where.path, there.what.type),
+                              [](const audit_entry& e) { return std::pair(e.path, e.type); });
+        if (last != trail.rend()) {
+            const audit_entry then = audit_of(there.what, there.made, last->rules_version);
+            if (then.id == last->id && then.strategy == last->strategy &&
+                then.result == last->result)
+                continue;
+        }
         if (knows_all_of(there.what)) continue;
         out.push_back(one.name() + "'s audit trail does not know what was decided about '" +
                       where.path.back() + "'");

@@ -289,7 +289,7 @@ private:
         fresh_.kill(false);
         packed_bytes += subject_->status().value().cache.value_or(cache_status()).disk_bytes;
     }
-    // The last entry about each open conflict has the rules in force, and their decision.
+    // The last entry about each open conflict has the decision of the rules in force.
     static void expect_audited(replica& area) {
         std::map<std::vector<std::string>, audit_entry> last;
         for (std::optional<std::uint64_t> next = 0; next;) {
@@ -297,11 +297,10 @@ private:
             for (audit_entry& one : page.entries) last[one.path] = std::move(one);
             next = page.next;
         }
-        const std::uint64_t version = area.status().value().rules_version;
         const std::vector<open_conflict> open = area.conflicts("", true).value();
         for (const open_conflict& one : open) {
             BOOST_TEST_INFO_SCOPE(place_of(one.what));
-            BOOST_TEST(last[one.what.path].rules_version == version);
+            BOOST_TEST((last[one.what.path].result == audit_of(one.what, one.made, 0).result));
             BOOST_TEST(last[one.what.path].strategy == one.made.strategy);
         }
     }

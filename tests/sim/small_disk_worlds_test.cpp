@@ -32,7 +32,7 @@ public:
                                    << ", share " << share_ << ", areas " << areas_.size()
                                    << " from '" << areas_[0] << "', cache "
                                    << a_.options().cache_bytes.value_or(0) << ", room "
-                                   << a_.options().keep_snapshot_room);
+                                   << a_.options().keep_snapshot_room.value());
     }
 
     // True if the disk was full for good.

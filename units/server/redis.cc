@@ -1,4 +1,5 @@
 #include "server/redis/arguments.cpp"
+#include "server/redis/bounds.cpp"
 #include "server/redis/call.cpp"
 #include "server/redis/channels.cpp"
 #include "server/redis/connection_commands.cpp"

@@ -141,7 +141,11 @@ disk_space native_folder::space() const {
     struct statvfs found{};
     if (::fstatvfs(state_->number, &found) != 0) return {};
     return {std::uint64_t{found.f_blocks} * found.f_frsize,
-            std::uint64_t{found.f_bavail} * found.f_frsize, found.f_files, found.f_favail};
+            std::uint64_t{found.f_bavail} * found.f_frsize, found.f_files, found.f_favail,
+            ::geteuid() == 0
+                ? std::uint64_t{found.f_bfree - std::min(found.f_bfree, found.f_bavail)} *
+                      found.f_frsize
+                : 0};
 }
 
 } // namespace weft

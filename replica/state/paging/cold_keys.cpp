@@ -238,8 +238,7 @@ void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
     if (!packed) return;
     thawed_bytes_ += packed->state_bytes;
     auto take = [&](const keyspace& one) {
-        if ((packed->marks & mark_siblings) != 0 && listener_.one != nullptr)
-            listener_.one->on_thaw(key, one);
+        if (listener_.one != nullptr) listener_.one->on_thaw(key, one);
         adopt(of, *packed, one);
     };
     if (const auto known = cache_->find(*block, key, true)) return take(*known);
@@ -404,7 +403,7 @@ void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& 
     } else {
         of.cold_objects_ += live;
     }
-    if ((marks & mark_siblings) != 0 && listener_.one != nullptr) listener_.one->on_packed(key);
+    if (listener_.one != nullptr) listener_.one->on_packed(key);
 
     const std::size_t parts_size = into.scratch.size();
     if (parts_size == 0 && table_.block_of(key) == nullptr) return;

@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(the_conflicts_of_another_state_are_found_without_its_operat
     BOOST_TEST(a.judge.conflicts().all().empty());
 }
 
-BOOST_AUTO_TEST_CASE(under_new_rules_the_first_step_decides_what_the_replay_left_open) {
+BOOST_AUTO_TEST_CASE(under_new_rules_the_audit_trail_gets_what_the_replay_left_open) {
     arbiter_of_one a;
     a.judge.had_rules_since(std::nullopt);
     a.applies(20);
@@ -87,11 +87,12 @@ BOOST_AUTO_TEST_CASE(under_new_rules_the_first_step_decides_what_the_replay_left
     BOOST_TEST(a.judge.take_audits().empty());
     a.judge.start(log_index{2});
     BOOST_TEST(a.judge.decides_anew());
-    a.judge.begin_step(keyspace(), log_index{2});
+    std::size_t open = 0;
+    a.judge.date_each([&](audit_entry&) { ++open; });
+    BOOST_TEST(open == 1U);
+    a.judge.begin_step(keyspace());
     BOOST_TEST(!a.judge.decides_anew());
-    auto entries = a.recorded();
-    BOOST_REQUIRE(entries.size() == 1U);
-    BOOST_TEST((entries[0].run == log_index{2}));
+    BOOST_TEST(a.recorded().empty());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
