@@ -2,9 +2,15 @@
 
 #include "base/sha256.hpp"
 
+#include <array>
 #include <utility>
 
 namespace weft {
+
+std::string_view to_string(severity level) {
+    static constexpr std::array<std::string_view, 4> names = {"debug", "info", "warning", "error"};
+    return names.at(static_cast<std::size_t>(level));
+}
 
 result<void> file::append_all(std::span<const byte_view> parts) {
     bytes whole;

@@ -207,6 +207,8 @@ public:
 
 // How much a log_event matters, in ascending order.
 enum class severity : std::uint8_t { debug, info, warning, error };
+// "debug", "info", "warning" or "error".
+[[nodiscard]] std::string_view to_string(severity level);
 
 // One entry of a replica's operational log.
 struct log_event {

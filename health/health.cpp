@@ -182,7 +182,12 @@ health_facts health::facts() const {
         out.draining = notes_->draining;
         out.rpo_ms = notes_->rpo_ms;
     }
-    out.primary = of_.primary();
+    if (!engine_port::of(of_).closed()) {
+        out.primary = of_.primary();
+    } else { // the status is the last one from before
+        for (peer_status& peer : out.status.peers) peer.state = peer_state::failed;
+        for (distant_member& one : out.status.distant) one.state = member_state::away;
+    }
     out.targets = engine_port::of(of_).targets();
     out.wants_primary = engine_port::of(of_).options().primary.has_value();
     std::error_code unknown;

@@ -445,7 +445,13 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     p.run.start(); // the end of `parts` runs there
     if (!added) return fail(added.error());
     if (!device_keys) return fail(device_keys.error());
-    auto files = open_with_key(std::move(directory), options.dir_key, p.events, p.run);
+    auto engine = std::make_shared<std::weak_ptr<engine_port>>(); // only for the loop
+    auto stop = [&run = p.run, engine](const error& why) {
+        run.post([engine, why] {
+            if (const auto open = engine->lock()) open->fail_stop(why);
+        });
+    };
+    auto files = open_with_key(std::move(directory), options.dir_key, p.events, p.run, stop);
     if (!files) return fail(files.error());
     p.files = std::move(*files);
     p.wait_for_events(); // so that none is delivered beside those of a rebuild
@@ -457,6 +463,7 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
         p.events.is_opening = true;
         auto outcome = open_replica(std::move(home), options);
         p.events.is_opening = false;
+        if (outcome) *engine = engine_port::of(**outcome).shared();
         return outcome;
     });
     p.wait_for_events();

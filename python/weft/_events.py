@@ -8,7 +8,7 @@ from datetime import datetime, timezone
 
 from . import _native
 from ._errors import Closed, Error, in_pythons_words
-from ._system import call_after_fork, wait_until_readable
+from ._system import call_after_fork, start_thread, wait_until_readable
 
 LEVELS = {"debug": logging.DEBUG, "info": logging.INFO, "warning": logging.WARNING, "error": logging.ERROR}
 logger = logging.getLogger("weft")
@@ -41,7 +41,7 @@ class _Forwarder:
     def __init__(self) -> None:
         self.queue, self.lock, self.has_ended = _native.log(), threading.RLock(), False
         with suppress(RuntimeError):  # no new thread at exit
-            threading.Thread(target=self.run, name="weft events", daemon=True).start()
+            start_thread("weft events", self.run)
 
     def run(self) -> None:
         descriptor = _native.descriptor(self.queue)
@@ -77,7 +77,7 @@ def call_on_failure(replica: object, function: Callable[[Error], object]) -> Non
             cause = why
         function(cause)
 
-    threading.Thread(target=wait, name="weft failure", daemon=True).start()
+    start_thread("weft failure", wait)
 
 
 def begin(directory: str, has_level: bool) -> str:

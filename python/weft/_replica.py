@@ -175,6 +175,8 @@ def open(directory: str | os.PathLike[str], *, ack: str | None = None, timeout: 
     `options` are those of a node's configuration file (docs/commands.md), such as `name`, `listen`, `join` and
     `secret`, which names a file. `dir_key` encrypts the directory: it names a key file, or is the key as bytes."""
     ack = checked_ack(("disk" if options.get("sync") in (None, "commit") else "memory") if ack is None else ack)
+    if on_failure is not None and not callable(on_failure):
+        raise TypeError(f"on_failure must be a function, not {type(on_failure).__name__}")
     options["ack"] = "memory"  # this package waits by itself, so that Ctrl-C ends a wait
     functions = for_native(resolvers)
     level = _events.begin(os.fsdecode(directory), options.get("log_level") is not None)

@@ -12,6 +12,9 @@ if sys.platform == "win32":
     def call_after_fork(call: Callable[[], None]) -> None:
         pass
 
+    def start_thread(name: str, run: Callable[[], object]) -> None:
+        threading.Thread(target=run, name=name, daemon=True).start()
+
     def wait_until_readable(descriptor: int) -> None:
         select.select([descriptor], [], [])
 
@@ -29,15 +32,26 @@ if sys.platform == "win32":
                 loop.call_soon_threadsafe(ready.set)
 
         own = socket.fromfd(descriptor, socket.AF_INET, socket.SOCK_STREAM)  # outlives a close
-        threading.Thread(target=wait, args=[own], name="weft watch", daemon=True).start()
+        start_thread("weft watch", lambda: wait(own))
         try:
             await ready.wait()
         finally:
             is_over.set()
 
 else:
+    import signal
+
     def call_after_fork(call: Callable[[], None]) -> None:
         os.register_at_fork(after_in_child=call)
+
+    def start_thread(name: str, run: Callable[[], object]) -> None:
+        """Like the library's threads, it takes none of the program's signals."""
+        faults = {signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGABRT, signal.SIGTRAP}
+        before = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals() - faults)
+        try:
+            threading.Thread(target=run, name=name, daemon=True).start()
+        finally:
+            signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
     def wait_until_readable(descriptor: int) -> None:
         waiting = select.poll()

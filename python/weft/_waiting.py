@@ -9,7 +9,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 
 from . import _native
 from ._errors import Closed, InvalidArgument, TimedOut, exiting
-from ._system import call_after_fork, until_readable
+from ._system import call_after_fork, start_thread, until_readable
 
 T = TypeVar("T")
 SLICE_S = 0.1  # between two checks for signals
@@ -122,7 +122,7 @@ class _Worker:
     def __init__(self) -> None:
         self.calls: SimpleQueue[Callable[[], Any] | None] = SimpleQueue()
         self.outcomes: SimpleQueue[tuple[Any, list[BaseException]]] = SimpleQueue()
-        threading.Thread(target=self.run, name="weft", daemon=True).start()
+        start_thread("weft", self.run)
 
     def run(self) -> None:
         while call := self.calls.get():

@@ -99,7 +99,8 @@ result<std::unique_ptr<disk>> open_with_key(std::unique_ptr<disk> files, const e
 }
 
 result<std::unique_ptr<disk>> open_with_key(std::string directory, const encryption_key& key,
-                                            event_sink& events, loop& event_loop) {
+                                            event_sink& events, loop& event_loop,
+                                            sync_failure_callback on_failure) {
     auto loaded = load_key(key);
     if (!loaded) return fail(loaded.error());
     if (lies_in(key.file(), directory)) {
@@ -108,7 +109,7 @@ result<std::unique_ptr<disk>> open_with_key(std::string directory, const encrypt
                        " lies in the directory that it encrypts, so whoever gets the directory can "
                        "read it. Keep the key on another device"});
     }
-    auto files = open_posix_disk(std::move(directory), event_loop);
+    auto files = open_posix_disk(std::move(directory), event_loop, std::move(on_failure));
     if (!files) return files;
     return open_with_key(std::move(*files), *loaded, events);
 }

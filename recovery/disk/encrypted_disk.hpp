@@ -1,6 +1,7 @@
 #pragma once
 #include "base/encryption_key.hpp"
 #include "base/env.hpp"
+#include "recovery/disk/posix_disk.hpp"
 
 #include <memory>
 #include <string>
@@ -28,6 +29,7 @@ namespace weft {
 // The same for a directory of the file system: see open_posix_disk. It is not made if the key is unreadable.
 [[nodiscard]] result<std::unique_ptr<disk>> open_with_key(std::string directory,
                                                           const encryption_key& key,
-                                                          event_sink& events, loop& event_loop);
+                                                          event_sink& events, loop& event_loop,
+                                                          sync_failure_callback on_failure = {});
 
 } // namespace weft

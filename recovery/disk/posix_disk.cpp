@@ -25,20 +25,23 @@ constexpr std::string_view lock_name = "lock";
 class sync_target {
 public:
     template <class Open>
-    sync_target(const Open& open, std::string path)
-        : sync_([open] { return open.sync(); }), path_(std::move(path)) {}
+    sync_target(const Open& open, std::string path, sync_failure_callback on_failure = {})
+        : sync_([open] { return open.sync(); }), path_(std::move(path)),
+          on_failure_(std::move(on_failure)) {}
 
     result<void> sync() {
         std::lock_guard hold(mutex_);
         if (has_failed_) return fail(errc::io_failed, path_ + ": an earlier fdatasync failed");
         result<void> done = sync_();
         has_failed_ = !done;
+        if (!done && on_failure_) on_failure_(done.error());
         return done;
     }
 
 private:
     const std::function<result<void>()> sync_;
     const std::string path_;
+    const sync_failure_callback on_failure_;
     std::mutex mutex_;
     bool has_failed_ = false;
 };
@@ -173,9 +176,11 @@ private:
 
 class native_disk final : public disk {
 public:
-    native_disk(native_folder directory, std::string path, loop& event_loop)
+    native_disk(native_folder directory, std::string path, loop& event_loop,
+                sync_failure_callback on_failure)
         : directory_(std::move(directory)), path_(std::move(path)),
-          syncs_(std::make_shared<sync_target>(directory_, path_)), loop_(event_loop),
+          on_failure_(std::move(on_failure)),
+          syncs_(std::make_shared<sync_target>(directory_, path_, on_failure_)), loop_(event_loop),
           worker_(new sync_worker(event_loop), [home = home_process()](sync_worker* one) {
               if (!home.left()) delete one; // else its thread is not here
           }) {}
@@ -251,7 +256,7 @@ public:
         if (!opened) return fail(opened.error());
         if (auto synced = makes ? sync_directory() : result<void>(); !synced)
             return fail(synced.error());
-        return std::make_unique<native_disk>(std::move(*opened), at(name), loop_);
+        return std::make_unique<native_disk>(std::move(*opened), at(name), loop_, on_failure_);
     }
 
 private:
@@ -276,6 +281,7 @@ private:
     native_folder directory_;
     first_directory started_in_;
     std::string path_;
+    sync_failure_callback on_failure_;
     std::shared_ptr<sync_target> syncs_;
     loop& loop_;
     home_process home_;
@@ -284,7 +290,8 @@ private:
 
 } // namespace
 
-result<std::unique_ptr<disk>> open_posix_disk(std::string directory, loop& event_loop) {
+result<std::unique_ptr<disk>> open_posix_disk(std::string directory, loop& event_loop,
+                                              sync_failure_callback on_failure) {
     directory = without_last_separators(std::move(directory));
     if (auto made = make_directories(directory); !made) {
         return fail(made.error().code, path_text(directory) + ": " + made.error().detail +
@@ -292,7 +299,8 @@ result<std::unique_ptr<disk>> open_posix_disk(std::string directory, loop& event
     }
     auto opened = native_folder::open(directory);
     if (!opened) return fail(opened.error());
-    return std::make_unique<native_disk>(std::move(*opened), std::move(directory), event_loop);
+    return std::make_unique<native_disk>(std::move(*opened), std::move(directory), event_loop,
+                                         std::move(on_failure));
 }
 
 } // namespace weft

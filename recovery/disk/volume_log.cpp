@@ -208,8 +208,7 @@ void volume_log::begin_sync() {
 
 void volume_log::finish_sync(const result<void>& outcome, sync_goal reached) {
     // Even for a full disk: what the system could not write may be gone from memory too.
-    if (!outcome)
-        give_up({errc::io_failed, outcome.error().detail + "; nothing is acknowledged any more"});
+    if (!outcome) give_up({errc::io_failed, outcome.error().detail});
     if (broken_) return;
     synced_ = std::max(synced_, reached.position);
     directory_synced_ = std::max(directory_synced_, reached.directory);

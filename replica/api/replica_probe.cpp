@@ -24,6 +24,11 @@ bool replica_probe::is_open() const {
     return engine && !engine->closed();
 }
 
+result<void> replica_probe::check_failure() const {
+    auto engine = driver_.lock();
+    return engine ? engine->options().failure->outcome() : result<void>();
+}
+
 void replica_probe::post(std::function<void()> task) const {
     if (auto engine = driver_.lock()) engine->run().post(std::move(task));
 }

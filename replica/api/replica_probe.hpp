@@ -2,6 +2,7 @@
 #include "base/ids.hpp"
 #include "clock/dot.hpp"
 #include "clock/hlc.hpp"
+#include "base/result.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -24,6 +25,8 @@ public:
 
     // Whether the replica still exists and is not closed. From any thread.
     [[nodiscard]] bool is_open() const;
+    // The cause, if a failure has stopped the replica. From any thread.
+    [[nodiscard]] result<void> check_failure() const;
     // Runs `task` soon on the replica's own thread, the loop. The task must not block. From any thread.
     void post(std::function<void()> task) const;
 

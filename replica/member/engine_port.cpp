@@ -70,6 +70,8 @@ std::shared_ptr<engine_port> engine_port::member() {
 
 const engine_options& engine_port::options() const { return driver_.options(); }
 
+void engine_port::fail_stop(const error& why) { driver_.fatal(why); }
+
 bool engine_port::is_common() const { return driver_.is_common(); }
 
 transport_registry& engine_port::transports() { return host_of(driver_).transports(); }

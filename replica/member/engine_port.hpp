@@ -155,6 +155,7 @@ public:
     [[nodiscard]] bool finishing() const; // a close has begun
     [[nodiscard]] bool closed() const;
     [[nodiscard]] error why_closed() const;
+    void fail_stop(const error& why); // as driver::fatal. On the loop
 
     // ---- the life of a job
 

@@ -295,6 +295,7 @@ private:
     [[nodiscard]] std::vector<effect> close_core();
     void stop();
     void note_failure(const error& why);
+    void report_failure();
     static void refuse_waiters(std::vector<effect>& dropped, const error& why);
 
     std::unique_ptr<core> core_;

@@ -71,8 +71,10 @@ result<void> driver::close() {
         parts_.on_fatal(outcome.error());
     host_->after_close(outcome);
     // A full disk is no failure: what was acknowledged is there, and the next start works.
-    if (!outcome && is_common() && outcome.error().code != errc::disk_full)
+    if (!outcome && is_common() && outcome.error().code != errc::disk_full) {
         note_failure(outcome.error());
+        report_failure();
+    }
     shutdown_.complete(outcome);
     return outcome;
 }
@@ -203,6 +205,9 @@ void driver::note_failure(const error& why) {
             ? why
             : error{errc::io_failed,
                     why.detail + ". The replica has stopped: repair its disk, and open it again"});
+}
+
+void driver::report_failure() {
     if (!on_failure_) return;
     calls().add([callback = std::exchange(on_failure_, {}),
                  cause = options_.failure->why_closed()] { callback(cause); });
@@ -217,6 +222,7 @@ void driver::fatal(const error& why) {
     shutdown_.begin_close();
     ends_at_exit ends{shutdown_};
     parts_.environment.events.on({severity::error, "replica.stopped", to_string(cause)});
+    report_failure(); // behind the event, because the program may end there
     host_->resign(true);
     std::vector<effect> rest = close_core();
     stop();

@@ -212,6 +212,7 @@ void storage_effects::perform(discard_staged&) {
 }
 
 void storage_effects::perform(note_mark& what) {
+    if (driver_.closed()) return; // an earlier effect of this step has stopped the replica
     parts_.marks->add(what.what);
     for (const auto& waiter : std::exchange(mark_waiters_, {})) waiter(what.what);
 }

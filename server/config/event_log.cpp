@@ -15,13 +15,8 @@ namespace weft {
 namespace {
 
 constexpr std::array levels = {severity::debug, severity::info, severity::warning, severity::error};
-constexpr std::array<std::string_view, 4> level_names = {"debug", "info", "warning", "error"};
 
 } // namespace
-
-std::string_view to_string(severity level) {
-    return level_names.at(static_cast<std::size_t>(level));
-}
 
 std::optional<severity> parse_severity(std::string_view name) {
     for (severity level : levels) {

@@ -15,7 +15,6 @@ struct log_settings {
     bool operator==(const log_settings&) const = default;
 };
 [[nodiscard]] std::optional<severity> parse_severity(std::string_view name);
-[[nodiscard]] std::string_view to_string(severity level);
 
 // Events on standard error, one line each. Any thread; the settings may change meanwhile.
 //

@@ -24,6 +24,7 @@
 #include "server/http/text_reading.hpp"
 #include "server/http/tree_api.hpp"
 #include "server/listen_places.hpp"
+#include "replica/api/replica_probe.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -208,6 +209,9 @@ void api::answer(const http_request& asked, const reply_function& reply) {
     if (auto good = check_request(*here, *to); !good) return reply(refusal(good.error()));
     auto allowed = permitted(std::move(*here), *to);
     if (!allowed) return reply(refusal(allowed.error()));
+    if (auto runs = replica_probe(node_).check_failure();
+        !runs && to->name != "health" && to->name != "stop")
+        return reply(refusal(runs.error()));
     // A list of keys would look complete while the state of the area is missing.
     bool lists = to->what == route::about::keys ||
                  (to->what == route::about::records && to->method == "DELETE");

@@ -105,6 +105,8 @@ public:
     // What a request with this `Authorization` header may do. unauthenticated: the header names no known
     // access token.
     [[nodiscard]] result<grant> admit(std::string_view authorization) const;
+    // Why a watch with that header, which may be empty, cannot go on.
+    [[nodiscard]] result<void> check_watch(std::string_view authorization) const;
 
     // Whether the path only reports the node's condition: /livez, /readyz, /health, /metrics, /primary,
     // /replica and /read-write. Answered at once, whatever the replica does.

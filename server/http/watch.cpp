@@ -18,7 +18,8 @@ using boost::system::error_code;
 namespace {
 
 constexpr auto stall = std::chrono::milliseconds(limits::http_stall_ms_max);
-constexpr std::chrono::seconds access_token_check{2}; // how long a watch outlives its access token
+// How long a watch outlives its access token, or a replica that has failed.
+constexpr std::chrono::seconds watch_check{2};
 
 } // namespace
 
@@ -63,10 +64,10 @@ net::awaitable<void> http_connection::watch(http_request request, std::string be
                                          });
     stream_->expires_never(); // write_slice waits as long as is right
     while (!box->gone) {
+        // A quick client of a tree must not keep the thread.
+        if (subscribed->more_lines) co_await net::post(context_, net::use_awaitable);
         box->take();
-        if (box->slice.empty() && subscribed->more_lines) {
-            co_await net::post(context_,
-                               net::use_awaitable); // a quick client must not keep the thread
+        if (box->slice.empty() && subscribed->more_lines && !box->gone) {
             if (const auto lines = subscribed->more_lines()) {
                 box->append_lines(*lines);
             } else {
@@ -80,12 +81,9 @@ net::awaitable<void> http_connection::watch(http_request request, std::string be
         } else if (box->must_catch_up()) {
             sent = co_await catch_up(box.shared().get());
         } else {
-            auto until = box->alive_due_at();
-            if (!bearer_token.empty())
-                until = std::min(until, std::chrono::steady_clock::now() + access_token_check);
-            co_await box->woken_by(until);
-            result<grant> still;
-            if (!bearer_token.empty()) still = routes_.admit(bearer_token);
+            co_await box->woken_by(
+                std::min(box->alive_due_at(), std::chrono::steady_clock::now() + watch_check));
+            const result<void> still = routes_.check_watch(bearer_token);
             if (still) {
                 sent = co_await send_keepalive(box.shared().get());
             } else {

@@ -10,6 +10,7 @@
 #include "server/http/routes.hpp"
 #include "server/http/sql_api.hpp"
 #include "server/http/tree_api.hpp"
+#include "replica/api/replica_probe.hpp"
 
 namespace weft {
 
@@ -20,6 +21,12 @@ bool api::is_watch(const http_request& request) {
             request.path == std::vector<std::string>{"v1", "primary", "jobs"});
 }
 
+result<void> api::check_watch(std::string_view authorization) const {
+    if (auto runs = replica_probe(node_).check_failure(); !runs || authorization.empty())
+        return runs;
+    return admit(authorization).transform([](const grant&) {});
+}
+
 result<api::watching> api::watch(const http_request& asked, change_callback on_change,
                                  std::function<void(std::string line)> on_line,
                                  const std::function<void(error why)>& on_end) {
@@ -27,6 +34,7 @@ result<api::watching> api::watch(const http_request& asked, change_callback on_c
     if (auto good = check_request(asked, to); !good) return fail(good.error());
     auto allowed = permitted(asked, to);
     if (!allowed) return fail(allowed.error());
+    if (auto runs = check_watch({}); !runs) return fail(runs.error());
     http_request& request = *allowed;
     if (request.path[1] == "primary") return watching{run_on_primary(request, on_line), nullptr};
     std::string area(request.parameter("area"));

@@ -12,6 +12,7 @@ constexpr std::size_t client_name_bytes_max = 1'024;
 
 void ping(redis_call& c) {
     if (c.size() > 2) c.refuse_count();
+    c.hub.check_failure();
     if (c.client.subscriptions() > 0 && !c.out.is_resp3) {
         c.out.array(2);
         c.out.bulk("pong");

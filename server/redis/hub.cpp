@@ -6,6 +6,7 @@
 #include "server/redis/arguments.hpp"
 #include "server/redis/call.hpp"
 #include "server/redis/key_events.hpp"
+#include "replica/api/replica_probe.hpp"
 
 namespace weft {
 
@@ -234,6 +235,11 @@ std::optional<value> redis_hub::use_cursor(std::uint64_t number) {
 std::uint64_t redis_hub::chance() {
     std::lock_guard hold(mutex_);
     return random_.next();
+}
+
+void redis_hub::check_failure() const {
+    if (auto runs = replica_probe(node).check_failure(); !runs)
+        throw redis_error{redis_error_text(runs.error())};
 }
 
 } // namespace weft

@@ -29,6 +29,9 @@ public:
     };
     redis_hub(replica& node, redis_settings settings, threads post_to, std::uint64_t seed);
 
+    // Refuses the command if a failure has stopped the replica. For commands that ask it nothing else.
+    void check_failure() const;
+
     replica& node;
     const redis_settings settings;
     const threads post_to;

@@ -14,6 +14,7 @@ void confirm_subscription(redis_call& c, const std::optional<std::string_view>& 
 
 template <bool IsPattern>
 void subscribe_to(redis_call& c) {
+    c.hub.check_failure();
     if (c.client.subscriptions() + c.size() - 1 > redis_bounds::subscriptions_max)
         refuse("a client has at most " + std::to_string(redis_bounds::subscriptions_max) +
                " subscriptions");

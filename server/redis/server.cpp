@@ -11,6 +11,7 @@
 #include "server/redis/session.hpp"
 #include "transport/stream_url.hpp"
 #include "transport/tls_stream.hpp"
+#include "replica/api/replica_probe.hpp"
 
 #include <boost/asio.hpp>
 
@@ -370,6 +371,7 @@ net::awaitable<void> redis_server::state::poll_clients() {
         co_await pause.async_wait(no_throw);
         for (const auto& [unused, one] : std::map(connections)) one->check_access_token();
         hub.channels.tick();
+        if (!replica_probe(hub.node).check_failure()) hub.channels.close_subscribers_soon("");
     }
 }
 

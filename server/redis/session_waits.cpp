@@ -235,6 +235,14 @@ void redis_session::wait_for_members(const request& one) {
 
 // `known` members have the changes, this one among them.
 void redis_session::count_members(const std::vector<commit>& changes, std::uint32_t known) {
+    // No change at all is on any number of disks.
+    if (std::ranges::all_of(changes,
+                            [](const commit& one) { return one.end() == one.id().counter; })) {
+        const auto status = hub_.node.status();
+        if (!status) return client.out.error(redis_error_text(status.error()));
+        return client.out.integer(
+            std::ranges::count(status->peers, peer_state::active, &peer_status::state));
+    }
     when_all_reach(changes, ack_level::replicated(known + 1), 0,
                    wait_then<result<void>>([this, changes, known](const auto& reached) {
                        reached ? count_members(changes, known + 1) : client.out.integer(known - 1);

@@ -20,6 +20,7 @@ struct disk_fault {
     static inline std::atomic<std::int64_t> calls{0};
     static inline std::atomic<std::int64_t> first{INT64_MAX};
     static inline std::atomic<std::int64_t> last{INT64_MAX};
+    static inline std::atomic<bool> is_for_next_folder_sync{false};
 
     disk_fault(std::int64_t nth, bool lasts) {
         last = lasts ? INT64_MAX : calls + nth;
@@ -30,12 +31,14 @@ struct disk_fault {
     disk_fault& operator=(const disk_fault&) = delete;
     [[nodiscard]] static bool was_reached() { return calls > first; }
 
-    static bool strikes(int descriptor) {
+    static bool strikes(int descriptor, bool is_sync = false) {
         struct stat about{};
         if (descriptor <= STDERR_FILENO || ::fstat(descriptor, &about) != 0) return false;
         if (!S_ISREG(about.st_mode) && !S_ISDIR(about.st_mode)) return false;
         const std::int64_t number = calls++;
-        if (number < first || number > last) return false;
+        const bool is_chosen =
+            is_sync && S_ISDIR(about.st_mode) && is_for_next_folder_sync.exchange(false);
+        if (!is_chosen && (number < first || number > last)) return false;
         errno = EIO;
         return true;
     }
@@ -63,7 +66,7 @@ int __wrap_renameat(int folder, const char* name, int new_folder, const char* ne
     return disk_fault::strikes(folder) ? -1 : __real_renameat(folder, name, new_folder, new_name);
 }
 // No power is cut here, so a sync need not take its time.
-int __wrap_fdatasync(int of) { return disk_fault::strikes(of) ? -1 : 0; }
+int __wrap_fdatasync(int of) { return disk_fault::strikes(of, true) ? -1 : 0; }
 }
 // NOLINTEND(bugprone-reserved-identifier,readability-identifier-naming)
 
@@ -71,7 +74,9 @@ BOOST_AUTO_TEST_SUITE(a_failed_disk)
 
 namespace {
 
-void ignore_event(const weft::log_event& /*event*/) {}
+void ignore_event(const weft::log_event& event) {
+    (void)to_string(event.level);
+} // as embedding.md has it
 
 struct life {
     std::atomic<int> failures{0};
@@ -236,6 +241,13 @@ BOOST_FIXTURE_TEST_CASE(waits_that_had_begun_end_with_the_cause, failed_replica)
     BOOST_TEST(error_of(majority.get()) == cause);
     BOOST_TEST(error_of(peer.get()) == cause);
     BOOST_TEST(error_of(upload.get()) == cause);
+}
+
+BOOST_FIXTURE_TEST_CASE(one_failed_sync_of_the_directory_stops_the_replica, failed_replica) {
+    disk_fault::is_for_next_folder_sync = true;
+    BOOST_TEST(!r->snapshot());
+    BOOST_TEST(failed.get_future().get().detail.contains(place.path));
+    BOOST_TEST(!weft::health(*r).alive());
 }
 
 BOOST_AUTO_TEST_CASE(on_failure_may_destroy_the_replica) {

@@ -30,7 +30,7 @@ def disk_check(node):
 
 class Failure(Case):
     def test_the_node_exits_with_an_error_and_has_all_at_its_next_start(self):
-        node = Node(self, "a")
+        node = Node(self, "a", under=("env", "--ignore-signal=XFSZ"))
         node.do("set", "kept", "1")
         resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, (1, 1))
         refused = node.weft("set", "lost", "1")

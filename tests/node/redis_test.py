@@ -278,6 +278,7 @@ class Members(Case):
         self.assertEqual([node("get", "visits") for node in (self.a, self.b, c)], [b"30000"] * 3)
 
     def test_wait_counts_the_others(self):
+        self.assertEqual(Door(self, "alone")("wait", 1, 50), 0)
         self.a("set", "x", 1)
         self.assertEqual([self.a("wait", 1, 0), self.b("get", "x")], [1, b"1"])
         self.assertEqual(self.a("wait", 5, 50), 1)

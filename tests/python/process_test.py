@@ -65,6 +65,50 @@ def test_a_failed_disk_stops_the_replica_and_not_the_interpreter():
     """) == {"kept": 1}
 
 
+@pytest.mark.skipif(ON_WINDOWS, reason="it finds the log in /proc")
+def test_the_clients_of_a_failed_replica_are_told():
+    run("""
+        import contextlib, json, logging, pathlib, socket, urllib.error, urllib.request
+        logging.disable()
+        servers = r.serve(http="127.0.0.1:0", redis="127.0.0.1:0")
+        def redis(command):
+            client = socket.create_connection(("127.0.0.1", int(servers["redis"].rpartition(":")[2])))
+            client.sendall(command + b"\\r\\n")
+            return client.makefile("rb")
+        watches = [urllib.request.urlopen(f"{servers['http']}/v1/watch?{query}")
+                   for query in ("prefix=", "area=site", "conflicts=true", "tree=part:")]
+        subscriber = redis(b"subscribe news")
+        assert subscriber.readline() == b"*3\\r\\n"
+        r["kept"] = 1
+        for one in list(pathlib.Path("/proc/self/fd").iterdir()):
+            if one.exists() and one.resolve().parent == pathlib.Path("a").resolve() and "log" in one.resolve().name:
+                os.dup2(os.open(os.devnull, os.O_RDONLY), int(one.name))
+        with contextlib.suppress(weft.OperationalError):
+            r["lost"] = 1
+        for one in watches:
+            assert "error" in json.loads(one.read().splitlines()[-1])
+        assert subscriber.read().endswith(b":1\\r\\n")
+        for command in (b"ping", b"subscribe news", b"wait 1 1"):
+            assert b"open it again" in redis(command).readline()
+        try:
+            sys.exit(urllib.request.urlopen(f"{servers['http']}/v1/primary").read())
+        except urllib.error.HTTPError as refusal:
+            assert json.load(refusal)["error"]["code"] == "io_failed"
+        with contextlib.suppress(weft.OperationalError):
+            r.close()
+    """)
+
+
+@pytest.mark.skipif(ON_WINDOWS, reason="Windows has no signal masks")
+def test_no_thread_of_the_package_takes_a_signal_that_the_program_waits_for():
+    run("""
+        other = weft.open("b", stop_wait_s=0, log_level="error", on_failure=print)
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+        os.kill(os.getpid(), signal.SIGTERM)
+        assert signal.sigwait([signal.SIGTERM]) == signal.SIGTERM
+    """)
+
+
 def test_threads_meet_in_transactions():
     assert run("""
         sys.setswitchinterval(1e-5)
