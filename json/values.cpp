@@ -344,7 +344,7 @@ std::size_t parts_bytes(const object& there, std::size_t most) {
         for_each_text_part(text->items(), [&](const text_part& one) {
             out += around_part;
             for (const auto& [name, content] : one.attributes)
-                out += 3 + text_bytes(name) + text_bytes(content);
+                out += 3 + text_bytes(std::string_view(name)) + text_bytes(content);
             return out <= most;
         });
     }
