@@ -1,8 +1,8 @@
 #pragma once
 #include "base/ids.hpp"
+#include "base/result.hpp"
 #include "clock/dot.hpp"
 #include "clock/hlc.hpp"
-#include "base/result.hpp"
 
 #include <cstdint>
 #include <functional>

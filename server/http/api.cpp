@@ -8,6 +8,7 @@
 #include "json/values.hpp"
 #include "replica/api/caller_acknowledges.hpp"
 #include "replica/api/compact.hpp"
+#include "replica/api/replica_probe.hpp"
 #include "replica/api/verification.hpp"
 #include "replica/state/shown_objects.hpp"
 #include "replica/types/engine_options.hpp"
@@ -24,7 +25,6 @@
 #include "server/http/text_reading.hpp"
 #include "server/http/tree_api.hpp"
 #include "server/listen_places.hpp"
-#include "replica/api/replica_probe.hpp"
 
 #include <algorithm>
 #include <cctype>

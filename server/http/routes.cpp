@@ -2,13 +2,14 @@
 
 #include "base/known_names.hpp"
 #include "base/reserved_key.hpp"
-#include "json/text.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace weft {
 namespace {
 
+using namespace std::string_view_literals;
 using about = route::about;
 using as = access_role;
 
@@ -178,9 +179,8 @@ bool leads_to(const http_request& request, const route& r) {
 
 // Nothing, or an object without fields.
 bool is_empty_body(std::string_view body) {
-    if (body.find_first_not_of(" \t\r\n") == std::string_view::npos) return true;
-    auto parsed = parse_json(body);
-    return parsed && parsed->is_object() && parsed->get_object().empty();
+    auto signs = body | std::views::filter([](char one) { return !" \t\r\n"sv.contains(one); });
+    return signs.empty() || std::ranges::equal(signs, "{}"sv);
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "json/text.hpp"
+#include "replica/api/replica_probe.hpp"
 #include "server/http/api.hpp"
 #include "server/http/conflict_json.hpp"
 #include "server/http/device_json.hpp"
@@ -10,7 +11,6 @@
 #include "server/http/routes.hpp"
 #include "server/http/sql_api.hpp"
 #include "server/http/tree_api.hpp"
-#include "replica/api/replica_probe.hpp"
 
 namespace weft {
 

@@ -1,12 +1,12 @@
 #include "server/redis/hub.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/api/replica_probe.hpp"
 #include "replica/types/engine_options.hpp"
 #include "replica/types/options.hpp"
 #include "server/redis/arguments.hpp"
 #include "server/redis/call.hpp"
 #include "server/redis/key_events.hpp"
-#include "replica/api/replica_probe.hpp"
 
 namespace weft {
 

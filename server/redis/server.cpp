@@ -5,13 +5,13 @@
 #include "base/system/files.hpp"
 #include "base/system/paths.hpp"
 #include "base/system/threads.hpp"
+#include "replica/api/replica_probe.hpp"
 #include "replica/runtime/call_gate.hpp"
 #include "server/http/api.hpp"
 #include "server/http/entrance.hpp"
 #include "server/redis/session.hpp"
 #include "transport/stream_url.hpp"
 #include "transport/tls_stream.hpp"
-#include "replica/api/replica_probe.hpp"
 
 #include <boost/asio.hpp>
 
