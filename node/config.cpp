@@ -294,9 +294,11 @@ void command_line::describe_serve() {
     };
     size("--log-bytes-max", o.log_bytes_max,
          "keep the log for members that are away until it is so large; 1GB by default");
-    serve.add_flag("--keep-snapshot-room,!--no-keep-snapshot-room", o.keep_snapshot_room,
-                   "refuse writes that add data as soon as a snapshot would not fit on the disk; "
-                   "by default from the first moment when one fits");
+    serve.add_flag_function(
+        "--keep-snapshot-room,!--no-keep-snapshot-room",
+        [&keeps = o.keep_snapshot_room](std::int64_t count) { keeps = count > 0; },
+        "refuse writes that add data as soon as a snapshot would not fit on the disk; "
+        "by default from the first moment when one fits");
     cache_option(
         serve, o.cache_bytes,
         "keep the keys beyond so much memory in files, or none with 'unlimited'; by default "
