@@ -29,6 +29,7 @@
 #include "replica/core.hpp"
 #include "replica/member/background_check.hpp"
 #include "replica/member/member_host.hpp"
+#include "replica/member/snapshot_room.hpp"
 #include "replica/runtime/area_paging.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/slow_strategies.hpp"
@@ -619,6 +620,8 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     options.conflict_rules = rules_for_replay(place.given_rules, options.resolvers, place.kept);
     const disk_space space = environment.files.space();
     fit_disk(options, space.size);
+    if (!options.keep_snapshot_room && read_file(environment.files, snapshot_room_file))
+        options.keep_snapshot_room = true;
     options.disk = std::make_shared<disk_budget>(space, options.keep_snapshot_room);
     options.was_checked_lately = was_checked_lately(environment);
     leave_out_self(environment, options);

@@ -249,6 +249,8 @@ void audit_log::remember(const audit_entry& entry) {
     newest = std::max(newest, entry.run);
     if (entry.outcome == audit_outcome::settled) {
         since_.erase(conflict_of(entry));
+        if (auto last = decided_.find(conflict_of(entry)); last != decided_.end())
+            last->second.settled_at = entry.run;
         return;
     }
     decided_[conflict_of(entry)] = {decision_of(entry), entry.rules_version};
@@ -257,11 +259,13 @@ void audit_log::remember(const audit_entry& entry) {
     if (others) known->second = {entry.at, entry.rules_version}; // other rules set another bound
 }
 
-// Whether the last entry about that conflict says the same, under other rules.
+// Whether the last entry about that conflict says the same under other rules, and still held at that run.
 bool audit_log::repeats_decision(const audit_entry& entry) const {
     const auto last = decided_.find(conflict_of(entry));
     return entry.outcome != audit_outcome::settled && last != decided_.end() &&
-           last->second.rules != entry.rules_version && last->second.content == decision_of(entry);
+           last->second.rules != entry.rules_version &&
+           last->second.content == decision_of(entry) &&
+           entry.run <= last->second.settled_at.value_or(entry.run);
 }
 
 result<void> audit_log::take_replayed(std::vector<audit_entry>& decided,
@@ -301,7 +305,8 @@ result<void> audit_log::take_replayed_with(std::vector<audit_entry>& decided,
         auto since = since_.find(conflict_of(e));
         bool bound = e.kind == conflict_kind::bound;
         const bool is_open = since != since_.end();
-        const bool repeats = is_open && repeats_decision(e);
+        const bool repeats = is_open && decided_.at(conflict_of(e)).content == decision_of(e) &&
+                             (anew || repeats_decision(e));
         // Without other rules, a bound stays crossed whatever is written meanwhile.
         const bool dated = is_open && (!bound || !anew || repeats);
         const bool here = repeats || (bound ? dated : !anew && known_.contains(e.id));

@@ -122,6 +122,7 @@ private:
     struct last_decision {
         std::uint64_t content = 0; // a hash
         std::uint64_t rules = 0;
+        std::optional<log_index> settled_at = {};
     };
     std::map<hash, last_decision>
         decided_; // for each conflict, also for one that is settled by now

@@ -650,6 +650,8 @@ result<void> replica::close() {
         driver_->now().after_ms(static_cast<std::int64_t>(driver_->options().close_ms_max));
     const bool has_ended = driver_->ended();
     result<void> outcome = driver_->options().failure->outcome();
+    // After a damaged block, a close is the first step of the remedy that the calls have named.
+    const bool is_remedy = !outcome && outcome.error().detail.ends_with(unreadable_block::remedy);
     if (!has_ended) {
         outcome = waited_for<result<void>>([&](auto answer) {
             const bool is_job = member_of_job_thread() == driver_.get();
@@ -661,7 +663,7 @@ result<void> replica::close() {
         });
     }
     driver_->wait_for_callbacks(last);
-    return outcome;
+    return is_remedy ? result<void>() : outcome;
 }
 
 void replica::close_then(std::function<void(result<void>)> done) {

@@ -2,6 +2,7 @@
 
 #include "replica/areas/area_report.hpp"
 #include "replica/core.hpp"
+#include "replica/member/snapshot_room.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/status_report.hpp"
 #include "replica/storage/block_store.hpp"
@@ -50,6 +51,9 @@ disk_guard::disk_guard(area_set& areas)
         out.free -= std::min(out.free, waiting);
         return out;
     };
+    if (!areas.member().options().keep_snapshot_room.value_or(true) &&
+        areas.member().files().open(snapshot_room_file))
+        (void)areas.member().files().remove(snapshot_room_file);
     budget_.follow(gauge, [this] { on_measured(); });
     budget_.measure();
     if (budget_.is_tight()) count_demand(); // for the first write
@@ -115,7 +119,12 @@ void disk_guard::count_demand() {
     all.cleaning_bytes = areas_.store().cleaning_bytes();
     all.blocked_copies_bytes = areas_.store().blocked_copies_bytes();
     all.is_read_only = areas_.member().options().read_only;
+    const std::uint64_t snapshot_bytes = all.snapshot_bytes;
     budget_.set_demand(std::move(all));
+    disk& files = areas_.member().files();
+    if (budget_.follows_snapshot() && budget_.is_low() &&
+        budget_.fits(disk_use::snapshot, snapshot_bytes) && !files.open(snapshot_room_file))
+        (void)files.create(snapshot_room_file); // or at the next tick
 }
 
 // Blocks are copies, but of keys that are in use. So their files can go only if memory takes them.

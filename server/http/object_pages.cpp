@@ -69,10 +69,9 @@ error too_large(std::string_view key, type_id type, const object& there) {
     } else if (const auto* marks = std::get_if<remove_wins_elements>(&there.data())) {
         parts = marks->present();
     }
-    return {errc::over_limit, "the " + to_string(type) + " '" + std::string(key) + "', of " +
-                                  std::to_string(parts) + (parts == 1 ? " part" : " parts") +
-                                  ", is more than " +
-                                  std::to_string(limits::http_answer_bytes_max) +
+    return {errc::over_limit, "the " + to_string(type) + " '" + std::string(key) + "'" +
+                                  (parts > 1 ? ", of " + std::to_string(parts) + " parts," : "") +
+                                  " is more than " + std::to_string(limits::http_answer_bytes_max) +
                                   " bytes as JSON, and no answer holds more: read it through the "
                                   "library, or spread it over several keys"};
 }

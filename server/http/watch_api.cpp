@@ -13,6 +13,36 @@
 #include "server/http/tree_api.hpp"
 
 namespace weft {
+namespace {
+
+// New rules report conflicts only up to limits::rule_events_bytes_max. A watch of other keys than those must
+// not stay silent, so it ends well before that.
+class rule_change_burst {
+public:
+    explicit rule_change_burst(std::uint64_t rules_version) : rules_version_(rules_version) {}
+
+    bool may_be_cut_after(const conflict_event& event) {
+        if (std::exchange(rules_version_, event.rules_version) != event.rules_version) {
+            size_bytes_ = 0;
+        } else if (!size_bytes_ ||
+                   event.now.what.path < last_path_) { // those of new rules come in order
+            size_bytes_.reset();
+            return false;
+        }
+        last_path_ = event.now.what.path;
+        *size_bytes_ += sizeof(event);
+        for (const sibling& one : event.now.what.siblings)
+            *size_bytes_ += sizeof(one) + (one.content ? one.content->content_bytes() : 0);
+        return *size_bytes_ > limits::rule_events_bytes_max / 4;
+    }
+
+private:
+    std::uint64_t rules_version_;
+    std::optional<std::size_t> size_bytes_; // since the rules have changed
+    std::vector<std::string> last_path_;
+};
+
+} // namespace
 
 bool api::is_watch(const http_request& request) {
     return request.method == "GET" &&
@@ -128,12 +158,20 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
                         "the parameter 'from' is not supported for a watch of conflicts: GET "
                         "/v1/conflicts lists the open ones, and the watch reports later ones");
         }
-        auto made = area.subscribe_conflicts(
-            [on_line = std::move(on_line), prefix](const conflict_event& event) {
-                const std::string& key = event.now.what.path.front();
-                if (key.starts_with(prefix) && !is_reserved(key))
-                    on_line(watch_line(event, event.rules_version));
-            });
+        const auto status = area.status();
+        if (!status) return fail(status.error());
+        auto made = area.subscribe_conflicts([on_line = std::move(on_line), on_end, prefix,
+                                              burst = std::make_shared<rule_change_burst>(
+                                                  status->rules_version)](
+                                                 const conflict_event& event) {
+            if (burst->may_be_cut_after(event)) {
+                return on_end({errc::outdated, "the rules have changed, and too many conflicts "
+                                               "with them: list the conflicts, and watch again"});
+            }
+            const std::string& key = event.now.what.path.front();
+            if (key.starts_with(prefix) && !is_reserved(key))
+                on_line(watch_line(event, event.rules_version));
+        });
         return until(std::move(made), nullptr);
     }
     // Changes between opening the feed and subscribing are read from the log.

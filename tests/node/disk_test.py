@@ -91,9 +91,9 @@ class SmallVolume(Case):
         node.dir = self.place / "seen"
         return node
 
-    def fill(self, node):
+    def fill(self, node, first=0):
         """Gives the number of readings, and the refusal."""
-        for count in range(0, 10_000, 10):
+        for count in range(first, 10_000, 10):
             status, answer = node.ops(*readings(count, 10))
             if status != 200:
                 self.assertEqual(status, 507, answer)
@@ -122,6 +122,10 @@ class SmallVolume(Case):
         node = self.open(16 << 20, "--snapshot-log-bytes", "0")
         count, refusal = self.fill(node)
         self.assertIn("--no-keep-snapshot-room", refusal)
+        eventually("noted", (node.dir / "room.weft").exists)
+        node.stop()
+        node.start()
+        count, _ = self.fill(node, first=count)
         self.assertTrue(0.4 < count * READING_BYTES / (16 << 20) < 0.5, count)
         self.assertEqual(node.ops(*deletions(0, count // 5))[0], 200)
         eventually("room", lambda: node.ops(*readings(20_000, 100))[0] == 200)

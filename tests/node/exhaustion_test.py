@@ -4,6 +4,7 @@
 usage: tests/node/exhaustion_test.py PATH_TO_WEFT [unittest arguments]"""
 import contextlib
 import json
+import os
 import pathlib
 import re
 import time
@@ -152,6 +153,44 @@ class Rules(Requests):
         self.sets_rules(node, [*rules, {"key": "stock:1", "min": -1}])
         eventually("the one change is recorded", lambda: len(self.trail(node)) > 3)
         self.assertEqual([(one["key"], one["outcome"]) for one in self.trail(node)[3:]], [("stock:1", "settled")])
+
+    def test_options_that_go_back_to_earlier_rules_record_nothing_again(self):
+        config = self.place / "weft.toml"
+        rule = '[[rule]]\nkey = "stock"\nmin = 0\n'
+        config.write_text(rule)
+        node = Node(self, "a", "--config", config, listen=None)
+        self.applies(node, {"op": "set", "key": "stock", "value": -1})
+        before = eventually("recorded", lambda: self.trail(node))
+        for text in (rule + '[[rule]]\nkey = "other"\nresolve = "max"\n', rule):
+            node.stop()
+            config.write_text(text)
+            self.assertEqual(self.trail(node.start()), before)
+
+    def test_a_second_crossing_that_a_crash_cut_off_comes_back(self):
+        node = Node(self, "a", listen=None)
+        rules = [{"key": "stock", "min": 0}]
+        sizes = []
+        for more in ([], [{"key": "other", "resolve": "max"}]):
+            self.sets_rules(node, rules + more)
+            for value in (-1, 1):
+                self.applies(node, {"op": "set", "key": "stock", "value": value})
+            eventually("recorded", lambda: len(self.trail(node)) == 2 * len(sizes) + 2)
+            file, = node.dir.glob("audit-*")
+            sizes.append(file.stat().st_size)
+        node.kill()
+        os.truncate(file, sizes[0])
+        self.assertEqual([one["outcome"] for one in self.trail(node.start())], ["waits", "settled"] * 2)
+
+    def test_a_watch_that_would_miss_conflicts_of_new_rules_ends(self):
+        node = Node(self, "a", listen=None)
+        for n in range(40):
+            self.applies(node, {"op": "set", "key": f"n:{n}", "value": "x" * 1_000_000})
+        watch = UnixConnection(node.dir / "control.sock")
+        self.addCleanup(watch.close)
+        watch.request("GET", "/v1/watch?conflicts=true&prefix=n:9")
+        lines = watch.getresponse()
+        self.sets_rules(node, [{"key": "n:*", "max": 5}])
+        self.assertEqual(json.loads(lines.readline())["error"]["code"], "outdated")
 
     def test_a_rule_that_changes_very_many_decisions_records_some_and_says_so(self):
         node = Node(self, "a", listen=None)

@@ -25,14 +25,17 @@ public:
         if (random_.chance(0.2))
             a_.options().dir_key = encryption_key::of_bytes(noise_of(32, seed));
         a_.options().keep_snapshot_room = random_.chance(0.2);
+        if (seed % 3 == 0) a_.options().keep_snapshot_room.reset();
         a_.options().new_cluster = true;
         a_.directory().limit_to(size_);
         start(a_);
-        BOOST_TEST_MESSAGE("seed " << seed << ": disk " << size_ << ", values " << value_bytes_
-                                   << ", share " << share_ << ", areas " << areas_.size()
-                                   << " from '" << areas_[0] << "', cache "
-                                   << a_.options().cache_bytes.value_or(0) << ", room "
-                                   << a_.options().keep_snapshot_room.value());
+        BOOST_TEST_MESSAGE(
+            "seed " << seed << ": disk " << size_ << ", values " << value_bytes_ << ", share "
+                    << share_ << ", areas " << areas_.size() << " from '" << areas_[0]
+                    << "', cache " << a_.options().cache_bytes.value_or(0) << ", room "
+                    << a_.options()
+                           .keep_snapshot_room.transform([](bool on) { return on ? "on" : "off"; })
+                           .value_or("unset"));
     }
 
     // True if the disk was full for good.
