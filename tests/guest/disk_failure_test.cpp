@@ -18,6 +18,7 @@ namespace {
 // Fails the Nth call that changes a file, with EIO. With `lasts`, all later ones fail, too.
 struct disk_fault {
     static inline std::atomic<std::int64_t> calls{0};
+    static inline std::atomic<std::int64_t> writes{0}; // the calls other than syncs
     static inline std::atomic<std::int64_t> first{INT64_MAX};
     static inline std::atomic<std::int64_t> last{INT64_MAX};
     static inline std::atomic<bool> is_for_next_folder_sync{false};
@@ -36,6 +37,7 @@ struct disk_fault {
         if (descriptor <= STDERR_FILENO || ::fstat(descriptor, &about) != 0) return false;
         if (!S_ISREG(about.st_mode) && !S_ISDIR(about.st_mode)) return false;
         const std::int64_t number = calls++;
+        if (!is_sync) ++writes;
         const bool is_chosen =
             is_sync && S_ISDIR(about.st_mode) && is_for_next_folder_sync.exchange(false);
         if (!is_chosen && (number < first || number > last)) return false;
@@ -119,9 +121,10 @@ struct life {
         }
         const auto closed = r.close();
         BOOST_TEST(failures == (closed ? 0 : 1));
-        const std::int64_t calls_before = disk_fault::calls;
+        // A sync that was queued before the failure may still run.
+        const std::int64_t writes_before = disk_fault::writes;
         opened = weft::fail(weft::errc::closed, "destroyed");
-        BOOST_TEST(disk_fault::calls == calls_before);
+        BOOST_TEST(disk_fault::writes == writes_before);
     }
 };
 

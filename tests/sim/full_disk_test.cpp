@@ -83,6 +83,7 @@ BOOST_AUTO_TEST_CASE(a_replica_gets_out_of_a_full_disk_by_itself) {
 BOOST_AUTO_TEST_CASE(a_peers_changes_leave_the_reserve_and_come_after_a_deletion) {
     story s;
     auto& a = on_small_disk(s, "a", {"b"}, 10'000);
+    a.options().keep_snapshot_room = false; // so that less than half of the changes wait
     s.start(a);
     auto& b = s.open("b", {"a"});
     for (std::uint64_t i = 0; i < 200; ++i) {

@@ -201,7 +201,7 @@ BOOST_AUTO_TEST_CASE(what_waits_is_as_old_after_a_restart) {
     }
 }
 
-// But after a restart, a bound is crossed since the rules are what they are.
+// Rules that decide alike add no entry.
 BOOST_AUTO_TEST_CASE(what_waits_is_as_old_under_other_rules) {
     two s;
     let_three_wait(s);
@@ -213,22 +213,17 @@ BOOST_AUTO_TEST_CASE(what_waits_is_as_old_under_other_rules) {
     BOOST_REQUIRE(s.a.stop());
     s.a.options().conflict_rules = *rules::make(longer);
     s.start(s.a);
-    const std::uint64_t changed_ms = s.a->wall_ms();
     s.run_ms(100);
     auto after = s.since();
     BOOST_TEST(after.at("x") == before.at("x"));
     BOOST_TEST(after.at("k") == before.at("k"));
     BOOST_TEST(after.at("seats") == before.at("seats"));
-    BOOST_TEST(s.trail().size() == 6U);
+    BOOST_TEST(s.trail().size() == 3U);
     for (int i = 0; i < 2; ++i) {
         s.run_ms(60'000);
         s.restart();
-        for (const auto& [key, ms] : s.since()) {
-            bool later = key == "seats"; // its entry is a step of the loop later
-            BOOST_TEST(ms >= (later ? changed_ms : after.at(key)), key);
-            BOOST_TEST(ms <= (later ? changed_ms + 200 : after.at(key)), key);
-        }
-        BOOST_TEST(s.trail().size() == 6U);
+        BOOST_TEST((s.since() == before));
+        BOOST_TEST(s.trail().size() == 3U);
     }
 }
 
