@@ -101,6 +101,7 @@ public:
     }
     [[nodiscard]] collection_handle<Struct> records() && { return std::move(records_); }
     // As tree_nodes::in.
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): it keeps the type of the records
     [[nodiscard]] tree_handle in(transaction& open) const {
         return {tree_nodes::in(open), records_};
     }

@@ -61,9 +61,6 @@ struct rule {
 class rules {
 public:
     rules() = default; // none: every conflict waits for a person
-    // A move copies, too, so that no object is left with a version and without its rules.
-    rules(const rules&) = default;
-    rules& operator=(const rules&) = default;
     // invalid_argument if two rules apply to exactly the same objects, or if one can apply to none.
     [[nodiscard]] static result<rules> make(std::vector<rule> all);
     // over_limit if there cannot be so many rules. `make` checks that, too.
@@ -80,7 +77,7 @@ public:
     with_functions(const std::function<strategy(const strategy&)>& around_strategy,
                    const std::function<bound_check(const rule&)>& around_check) const;
 
-    [[nodiscard]] bool empty() const { return version_ == 0; }
+    [[nodiscard]] bool empty() const { return shared_ == nullptr; }
     // Whether some rule has rule::keeps_removes.
     [[nodiscard]] bool any_keeps_removes() const { return any_keeps_removes_; }
     // Whether any rule has a bound.
@@ -93,7 +90,7 @@ public:
     // Whether any rule with a bound fits the object, even if another rule is more specific. Every change asks
     // this, so it is fast: O(log r), and mostly the first byte of the key already says no.
     [[nodiscard]] bool may_bound(std::span<const std::string_view> path, type_id type) const {
-        return (bounded_kinds_ >> static_cast<unsigned>(type.kind) & 1U) != 0 && !path.empty() &&
+        return (bounded_kinds_ >> static_cast<unsigned>(type.kind) & 1U) != 0 && !empty() && !path.empty() &&
                (shared_->bounded_keys.holds(path.front()) || bounds_field(path));
     }
     // Whether a register with so many concurrent writes may read otherwise than without rules.

@@ -243,6 +243,7 @@ template <class Struct, class T>
 
 } // namespace weft
 
+// NOLINTBEGIN(bugprone-std-namespace-modification): these two are meant to be specialized
 // A field_of unpacks into its name and its member.
 template <class Struct, class T, class... Formers>
 struct std::tuple_size<weft::field_of<Struct, T, Formers...>>
@@ -251,3 +252,4 @@ struct std::tuple_size<weft::field_of<Struct, T, Formers...>>
 template <std::size_t I, class Struct, class T, class... Formers>
 struct std::tuple_element<I, weft::field_of<Struct, T, Formers...>>
     : std::tuple_element<I, std::pair<std::string_view, T Struct::*>> {};
+// NOLINTEND(bugprone-std-namespace-modification)

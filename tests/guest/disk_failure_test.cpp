@@ -8,7 +8,7 @@
 #include <future>
 #include <sstream>
 #include <sys/stat.h>
-#include <sys/uio.h>
+#include <sys/uio.h> // IWYU pragma: keep
 #include <unistd.h>
 #include <weft/async.hpp>
 #include <weft/weft.hpp>
