@@ -211,8 +211,9 @@ inline constexpr std::size_t checked_siblings_max = 7; // that check_resolver tr
 inline constexpr std::size_t strategies_max = 16;      // in a chain
 inline constexpr std::size_t strategy_reason_bytes_max = 1'024; // its reason for not deciding
 inline constexpr std::size_t rules_max = 1'000;                 // conflict rules of one replica
-// When rules change: how many decisions go into the audit trail at once, and how much subscribers are told.
+// The decisions of new rules that go into the audit trail at once.
 inline constexpr std::size_t audits_at_once_max = 10'000;
+// The conflicts, with their values, that subscribers get when the rules change.
 inline constexpr std::size_t rule_events_bytes_max = 32U << 20U;
 inline constexpr std::size_t who_bytes_max = 256; // the name of the person who settled a conflict
 

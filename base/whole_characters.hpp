@@ -24,6 +24,7 @@ namespace weft {
     return text.substr(0, bytes_max);
 }
 
+// One character of a UTF-8 text.
 struct utf8_character {
     char32_t code = 0;    // or the first byte, if `size` is 0
     std::size_t size = 0; // in bytes; 0: the text does not begin with valid UTF-8

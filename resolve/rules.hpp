@@ -1,5 +1,5 @@
 #pragma once
-#include "resolve/strategies.hpp"
+#include "resolve/strategies.hpp" // IWYU pragma: export
 
 #include <bitset>
 #include <functional>
@@ -90,8 +90,8 @@ public:
     // Whether any rule with a bound fits the object, even if another rule is more specific. Every change asks
     // this, so it is fast: O(log r), and mostly the first byte of the key already says no.
     [[nodiscard]] bool may_bound(std::span<const std::string_view> path, type_id type) const {
-        return (bounded_kinds_ >> static_cast<unsigned>(type.kind) & 1U) != 0 && !empty() && !path.empty() &&
-               (shared_->bounded_keys.holds(path.front()) || bounds_field(path));
+        return (bounded_kinds_ >> static_cast<unsigned>(type.kind) & 1U) != 0 && !empty() &&
+               !path.empty() && (shared_->bounded_keys.holds(path.front()) || bounds_field(path));
     }
     // Whether a register with so many concurrent writes may read otherwise than without rules.
     [[nodiscard]] bool may_decide(std::span<const std::string_view> path, type_id type,
