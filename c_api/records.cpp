@@ -96,12 +96,16 @@ member_tree plain_data_of(const weft_value& from, std::size_t depth) {
     bool is_object = from.kind == WEFT_OBJECT;
     out.what = is_object ? member_tree::form::dictionary : member_tree::form::list;
     for (std::size_t at = 0; at < from.count; ++at) {
-        member_tree& part =
-            out.parts.emplace_back(plain_data_of(given(from.items, "items")[at], depth + 1));
-        if (!is_object) continue;
-        const weft_value& name = given(from.names, "names")[at];
-        if (name.kind != WEFT_TEXT) misuse("the names of an object must be texts");
-        part.name = data_of(name);
+        const weft_value& item = given(from.items, "items")[at];
+        const weft_value* name = is_object ? &given(from.names, "names")[at] : nullptr;
+        if (name != nullptr && name->kind == WEFT_NULL && item.kind == WEFT_INT) {
+            out.identity = item.integer;
+            continue;
+        }
+        member_tree& part = out.parts.emplace_back(plain_data_of(item, depth + 1));
+        if (name == nullptr) continue;
+        if (name->kind != WEFT_TEXT) misuse("the names of an object must be texts");
+        part.name = data_of(*name);
     }
     return out;
 }

@@ -132,7 +132,8 @@ struct_member reader_at(const shape_member_path& path) {
         };
     }
     if (leaf.what == form::set || (leaf.what == form::list && leaf.inner->what == form::value) ||
-        (leaf.what == form::value && leaf.holds == shape_type::kind::any)) {
+        (leaf.what == form::value &&
+         (leaf.holds == shape_type::kind::any || leaf.has_attachments))) {
         out.read_elements = [read = nested_reader(path)](const frozen_object& of) {
             const auto part = read(of);
             return part ? std::optional(comparable_elements_of(*part)) : std::nullopt;

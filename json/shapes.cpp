@@ -24,6 +24,7 @@ const std::map<std::string_view, shape_type>& plain_types() {
     static const auto& all = *new std::map<std::string_view, shape_type>{
         {"value", {.holds = kind::single}},
         {"any", {.holds = kind::any, .as_json = &container_as_json}},
+        {"attachments", {.holds = kind::single, .has_attachments = true}},
         {"bool", {.holds = kind::boolean}},
         {"int", {.holds = kind::integer}},
         {"real", {.holds = kind::real}},

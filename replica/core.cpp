@@ -149,6 +149,10 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.claims.announce_id();
     links.expiry.tick();
     links.tombstone_collection.tick();
+    // A device leaves that to members, because its grant may have ended. If it fails, other members do it.
+    for (const auto& map : data.arbiter.losses().take_fragments()) {
+        if (!basics.options.is_device()) (void)data.changes.remove_fragment(happened.wall_ms, map);
+    }
     data.history.seal();
     data.arbiter.hand_out_audits(); // before a snapshot that holds their runs
 

@@ -287,6 +287,8 @@ weft_code weft_read(weft_replica* replica, weft_names path, weft_shape* shape, u
 // Writes what differs between `as_read` and `edited`; if `as_read` is null, what differs from the stored
 // record. The members in `named` are compared with what is stored, and settle their conflicts. The commit is
 // WEFT_OUTDATED if an edited member has changed since it was read, and a conflict rule governs it.
+// A row without a key may have an entry whose name is null, with an integer other than 0. The same integer
+// in `as_read` and `edited` says that it is the same row, whatever has changed in it.
 weft_code weft_write(weft_batch* batch, weft_names path, weft_shape* shape,
                      const weft_value* as_read, const weft_value* edited, weft_names named,
                      uint32_t flags);

@@ -95,6 +95,11 @@ bool tree_from(PyObject* from, weft_value* out) {
         PyObject* name = NULL;
         PyObject* item = is_dict ? NULL : PyList_GetItem(from, (Py_ssize_t)at);
         if (is_dict && !PyDict_Next(from, &next, &name, &item)) return PyErr_BadArgument() != 0;
+        if (name == Py_None) { // the object that a row was made of: its address is its identity
+            items[count + at] = weft_null();
+            items[at] = weft_int((int64_t)(intptr_t)item);
+            continue;
+        }
         if (is_dict && (text_from(name) == NULL || !value_from(name, &items[count + at])))
             return false;
         if (!tree_from(item, &items[at])) return false;

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from datetime import datetime
 from typing import Annotated, Any, Literal, get_args, get_origin
 
+from ._attachments import Attachment
 from ._converters import Converter, converter_for, is_numpy_scalar, on_register
 from ._errors import WrongType
 from ._objects import MISSING, Counter, List, Text, shown
@@ -169,7 +170,7 @@ class Values(Field):
         self.kind, self.elements, self.is_fixed = kind, elements, is_fixed
 
     def shape(self, records: Records) -> Any:
-        return "any"
+        return "attachments" if not self.is_fixed and self.elements[0].kind is Attachment else "any"
 
     def identify(self) -> None:
         for one in self.elements:
@@ -266,7 +267,11 @@ class Rows(Merging):
         return [self.row.read((*path, str(at)), one) for at, one in enumerate(stored)]
 
     def flat(self, path: Path, value: Any) -> Any:
-        return [self.row.flat((*path, str(at)), one) for at, one in enumerate(self.checked(path, value))]
+        rows = [self.row.flat((*path, str(at)), one) for at, one in enumerate(self.checked(path, value))]
+        if isinstance(self.row, (Record, Entries)):
+            for row, one in zip(rows, value):
+                row[None] = one  # to the library, the same object is the same row
+        return rows
 
 
 class Packed(Merging):
@@ -338,7 +343,8 @@ class Member(typing.NamedTuple):
         if self.keeps_default() and not for_query:
             return out
         # Queries need the default. One that does not fit its field is given to the object unchecked.
-        if out["type"] in ("value", "any", *SHAPE_TYPES.values()) and self.declared.default is not dataclasses.MISSING:
+        is_value = out["type"] in ("value", "any", "attachments", *SHAPE_TYPES.values())
+        if is_value and self.declared.default is not dataclasses.MISSING:
             try:
                 default = self.field.plain((self.name,), self.declared.default)
                 if not isinstance(default, int) or -2**63 <= default < 2**64:

@@ -8,6 +8,7 @@
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/state/withdrawn_maps.hpp"
 
 #include <algorithm>
 
@@ -373,6 +374,13 @@ result<void> rejoin_replay::apply_again(const attempt& at, std::size_t index) {
         std::ranges::none_of(document->all(),
                              [&](const auto& one) { return was_seen(at, path.front(), one.at); }))
         return refuse("the document was deleted and made anew meanwhile");
+    for (std::size_t depth = next_emptied(state, path); depth > 0 && !is_in_marks(path);
+         depth = next_emptied(state, path, depth)) {
+        if (!is_withdrawn(state.find_record(std::span(path).first(depth), {type_kind::map})))
+            continue;
+        if (takes_away(op.what)) return {};
+        if (!at.is_retry) return refuse("it edits an optional struct that was emptied meanwhile");
+    }
     const object* there =
         state.is_hidden(path.front()) ? nullptr : state.find_record(path, op.type);
     std::vector<dot> dots = there == nullptr ? std::vector<dot>() : dots_at(*there, op);
@@ -429,6 +437,7 @@ result<void> rejoin_replay::apply_again(const attempt& at, std::size_t index) {
         case action::remove:
         case action::reset:
         case action::retract: {
+            if (op.what == action::retract && is_in_marks(path)) break;
             if (op.what == action::retract) again.what = action::remove;
             if (there == nullptr) return {};
             if (!newer || at.is_retry) break;

@@ -8,6 +8,7 @@
 #include "replica/state/operation_checks.hpp"
 #include "replica/state/shown_objects.hpp"
 #include "replica/state/start_marks.hpp"
+#include "replica/state/withdrawn_maps.hpp"
 
 #include <algorithm>
 
@@ -240,6 +241,9 @@ result<void> local_changes::apply(operation&& op) {
         if (auto good = check_below_key(op); !good) return good;
         if (adds_state(op.what) && (is_object_name(op.path.back()) || !is_in_last_map(op)))
             note_unlisted(op);
+        if (op.path.size() > 2 && !removes_fragment_ && !is_in_last_map(op)) {
+            if (auto unmarked = remove_marks_above(op.path); !unmarked) return unmarked;
+        }
     }
     if (is_set(op.type.kind) && op.what != action::remove &&
         !admits(op.type.element, op.argument)) {

@@ -66,6 +66,9 @@ public:
     // In the open change: hides a document whose fields are removed, until a concurrent edit comes.
     [[nodiscard]] result<void> end_emptied(std::string_view key);
     [[nodiscard]] result<void> forget(std::span<const std::string_view> path, replica_id whose);
+    // A change of its own: removes all that readers see of the map, if that is withdrawn. Its marks stay.
+    [[nodiscard]] result<void> remove_fragment(std::uint64_t wall_ms,
+                                               const std::vector<std::string>& map);
     // The replica id comes from the disk, so it may have another history. The first change under it begins
     // with a start mark (state/start_marks.hpp), which holds the number `start`.
     void continue_id() { start_mark_.owe(ids_.id()); }
@@ -119,6 +122,9 @@ private:
     [[nodiscard]] result<void> check_decidable(const operation& op);
     [[nodiscard]] result<void> remove_ruled_out(const operation& op);
 
+    // local_optionals.cpp
+    [[nodiscard]] result<void> remove_marks_above(std::span<const std::string_view> path);
+
     // local_expiry.cpp
     [[nodiscard]] result<void> apply_expiring(operation&& op);
     [[nodiscard]] bool joins_last_write(const operation& op);
@@ -152,6 +158,7 @@ private:
     std::set<std::vector<std::string>> unlisted_;
     owed_start_mark start_mark_;
     bool writes_reserved_ = false;
+    bool removes_fragment_ = false;
     bool carries_later_ = false; // the write that is being prepared: open_change::carry_later
     bool ends_expired_ = false;  // such a remove is not kept, whatever rules say
     // Keys with an expiry of which the open change took something away. They keep it if it fills them again.

@@ -38,6 +38,10 @@ result<void> local_changes::prepare_expiry(operation& op) {
     const keyspace& state = history_.objects();
     std::string_view key = op.path.front();
     if (op.type.kind == type_kind::bounded_counter || is_reserved(key)) return {};
+    // The moment of a write that has lost would count again once that write is replaced.
+    if (state.expiries().has_beaten_moment(state.resident(), key)) {
+        if (auto removed = remove_moment(key); !removed) return removed;
+    }
     std::size_t pending = history_.own().pending().moments();
     bool is_plain = op.what == action::write && op.path.size() == 1;
     if (is_plain &&

@@ -8,6 +8,7 @@
 #include "replica/state/moved_documents.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/state/withdrawn_maps.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h> // IWYU pragma: keep (has fmt::join from version 11 on)
@@ -23,6 +24,7 @@ constexpr std::size_t losses_reported_max = 10;        // at once
 constexpr std::size_t late_edits_reported_max = 1'000; // nothing else lists those
 constexpr std::int64_t losses_report_ms = 5'000;
 constexpr const char* element_edit_event = "element.edit_dropped";
+constexpr const char* field_edit_event = "field.edit_dropped";
 constexpr const char* late_edit_event = "document.edited_after_move";
 
 std::size_t removal_hash(std::span<const std::string_view> path) {
@@ -34,14 +36,14 @@ std::size_t removal_hash(std::span<const std::string_view> path) {
 } // namespace
 
 void merge_losses::note_removal(std::span<const std::string_view> path, dot at) {
-    if (is_object_name(path.back()) || is_reserved(path.front())) return;
+    if (is_object_name(path.back()) || is_reserved(path.front()) || is_in_marks(path)) return;
     if (removals_[0].size() == removals_kept_min) removals_[1] = std::exchange(removals_[0], {});
     removals_[0][removal_hash(path)] = at;
 }
 
 void merge_losses::note(const keyspace& state, const operation& op, const contested& where,
                         const operation_seen& seen) {
-    if (is_reserved(op.path.front())) return;
+    if (is_reserved(op.path.front()) || is_in_marks(op.path)) return;
     if (where.object && op.type == type_id{}) check_array(op.path, state.find(op.path, op.type));
     if (op.what == action::erase) return note_erased(state, op, seen.writer());
     if (op.what == action::remove) {
@@ -49,6 +51,13 @@ void merge_losses::note(const keyspace& state, const operation& op, const contes
             (op.type.kind == type_kind::map && state.find_record(op.path, op.type) != nullptr))
             touched_[owned_path(op.path)] = cause::removed;
         return;
+    }
+    for (std::size_t depth = next_emptied(state, op.path); depth > 0;
+         depth = next_emptied(state, op.path, depth)) {
+        const auto map = op.path.first(depth);
+        marks_of_emptied(state.find_record(map, {type_kind::map}))->for_each_dot([&](dot mark) {
+            if (!seen.covers(mark)) touched_.emplace(owned_path(map), cause::written_after_removal);
+        });
     }
     for (std::size_t depth = op.path.size(); depth > 1; --depth) {
         const auto above = op.path.first(depth);
@@ -170,6 +179,11 @@ bool merge_losses::would_report(const keyspace& old, const keyspace& state, cons
 void merge_losses::search_fragments(const search& in, place& path, const object* old,
                                     const object& map, const version_vector& theirs) {
     const auto& fields = map.as<map_store>();
+    if (is_withdrawn(&map)) {
+        const bool was_withdrawn = is_withdrawn(old);
+        auto is_news = [&](dot one) { return !was_withdrawn || in.is_meant(one); };
+        return check_fragment({in.state, is_news, in.found}, path);
+    }
     if (old == nullptr || !old->live()) {
         if (auto removal = removal_of(path_views(path)); removal && !theirs.covers(*removal))
             check_fragment(in, path);
@@ -178,7 +192,7 @@ void merge_losses::search_fragments(const search& in, place& path, const object*
     if (fields.live_children() < old->as<map_store>().live_children())
         check_fragment({in.state, [&](dot one) { return !theirs.covers(one); }, in.found}, path);
     for (const child_entry& child : fields.children()) {
-        if (!is_container(child.key.type().kind)) continue;
+        if (!is_container(child.key.type().kind) || child.key.name() == emptied_field) continue;
         path.emplace_back(child.key.name());
         search_fragments(in, path, old->as<map_store>().find({child.key.name(), child.key.type()}),
                          child.value, theirs);
@@ -239,6 +253,15 @@ void merge_losses::check_fragment(const search& in, place& path) {
     const object* map = in.state.find(path_views(path), {type_kind::map});
     if (map == nullptr) return;
     std::vector<dropped_write> writes;
+    if (is_withdrawn(map)) {
+        find_writes(*map, {type_kind::map}, path, in.is_meant, writes);
+        if (writes.empty()) return;
+        fragments_.insert(path);
+        in.found.insert(in.found.end(), writes.begin(), writes.end());
+        return add(field_edit_event, path.front(),
+                   fmt::format("{} was emptied while '{}' edited it, and the edit is gone with it",
+                               shown(path_views(path)), writers_of(writes)));
+    }
     find_writes(*map, {type_kind::map}, path, [](dot) { return true; }, writes);
     if (writes.empty() || !std::ranges::all_of(writes, in.is_meant, &dropped_write::at)) return;
     add("field.partly_removed", path.front(),
@@ -272,7 +295,8 @@ void merge_losses::report(const std::string& area, bool is_last) {
     if (unreported_.empty() || (step_.now < next_ && !is_last)) return;
     next_ = step_.now.after_ms(losses_report_ms);
     for (loss& one : unreported_) {
-        if (one.event == element_edit_event || (one.event == late_edit_event && !one.key.empty()))
+        if (one.event == element_edit_event || one.event == field_edit_event ||
+            (one.event == late_edit_event && !one.key.empty()))
             one.text += fmt::format(". To see what was written, run: weft {} {}{}",
                                     one.event == late_edit_event ? "get" : "audit --key",
                                     word_for_shell(one.key),

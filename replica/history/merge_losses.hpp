@@ -10,12 +10,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace weft {
 
 // Tells people what concurrent changes of a record have lost without a conflict: the edit of a removed
-// element, the other fields of a nested map that was removed and edited, and a file in an overwritten array.
+// element or of an emptied optional struct, the other fields of a nested map that was removed and edited, and a file in an overwritten array.
 class merge_losses {
 public:
     merge_losses(const conflict_index& rules, step_context& step) : rules_(rules), step_(step) {}
@@ -45,6 +46,11 @@ public:
     [[nodiscard]] bool would_report(const keyspace& old, const keyspace& state,
                                     const std::string& key, const version_vector& ours,
                                     const version_vector& theirs);
+
+    // The withdrawn maps in which concurrent edits were found since the last call.
+    [[nodiscard]] std::set<std::vector<std::string>> take_fragments() {
+        return std::exchange(fragments_, {});
+    }
 
     // Reports what is new, but not more often than every few seconds, unless it is the last chance.
     void report(const std::string& area, bool is_last = false);
@@ -90,6 +96,7 @@ private:
     // The moved objects of the list that was looked at last, and the digest of its order.
     std::set<std::string, std::less<>> moved_;
     std::array<std::uint64_t, 2> moved_in_{};
+    std::set<place> fragments_;
     std::vector<loss> unreported_;
     std::size_t left_out_ = 0;
     instant next_;

@@ -382,8 +382,8 @@ std::optional<std::string> lost_reference(const value& lost, std::span<const val
 std::string why_reference_lost(std::span<const std::string_view> path,
                                const std::string& reference) {
     return shown(path) + " is one register, and a concurrent write has left out " + reference +
-           ". Unless that was meant, add it again. To keep the files of all writers, mark the "
-           "field with .as_list() or weft.List";
+           ". Unless that was meant, add it again. To keep the files of all writers, store the "
+           "field as a list";
 }
 
 } // namespace weft

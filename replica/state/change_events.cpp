@@ -6,6 +6,7 @@
 #include "replica/state/keyspace.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
+#include "replica/state/withdrawn_maps.hpp"
 #include "replica/types/subscription.hpp"
 
 #include <algorithm>
@@ -174,6 +175,9 @@ object_changes::object_changes(std::vector<object_change> all)
 }
 
 void object_changes::read_now(const state_view& state) const {
+    std::erase_if(*all_, [](const object_change& o) {
+        return o.fields.size() > 1 && std::ranges::count(o.fields, emptied_field) > 0;
+    });
     show_moved_lists_whole(state, *all_);
     for (object_change& o : *all_) {
         if (o.type.kind == type_kind::expiry) { // it is notified as a change of the object

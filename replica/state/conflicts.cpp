@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "replica/state/attachment_table.hpp"
 #include "replica/state/hidden_counters.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/state/paging/cold_keys.hpp"
@@ -23,6 +24,14 @@ bool is_joined(const conflict& was, const conflict& now) {
     return now.siblings.size() > 1 &&
            !std::all_of(now.siblings.begin(), now.siblings.end(),
                         [&](const sibling& s) { return wrote(s.at.replica); });
+}
+
+// Whether an array that has lost against the last write names a file that this one lacks.
+bool loses_attachment(const register_store<value>& writes) {
+    const value& shown = latest(writes)->payload.content;
+    return std::ranges::any_of(writes, [&](const auto& one) {
+        return &one.payload.content != &shown && lost_reference(one.payload.content, {&shown, 1});
+    });
 }
 
 // The dots of what was written to a register, or to each replica's part of a counter.
@@ -123,7 +132,9 @@ conflict_index::conflict_at(path_view path, type_id type,
     const rule* by = rules_.find(path, type);
     const rule* how = by != nullptr && !by->how ? rules_.find_how(path, type) : by;
     bool several = writes.size() > 1;
-    bool settles_itself = how == nullptr && (type.kind == type_kind::lww_register || !several);
+    bool settles_itself =
+        how == nullptr &&
+        (!several || (type.kind == type_kind::lww_register && !loses_attachment(writes)));
     std::string refused; // why the value that everybody reads is out of bounds
     if (settles_itself || !several) {
         const value& newest = latest<value>(writes)->payload.content;
@@ -514,7 +525,8 @@ void conflict_index::walk_all(const keyspace& state, std::vector<std::string_vie
             walked_below = std::max(walked_below, next->second);
         }
     };
-    for_each_key_with_siblings(state, rules_.empty() ? mark_mv_siblings : mark_siblings,
+    const bool last_writer_wins = rules_.empty() && !has_attachment_table(state);
+    for_each_key_with_siblings(state, last_writer_wins ? mark_mv_siblings : mark_siblings,
                                [&](const map_store& root, std::string_view key) {
                                    walk_bounded_upto(key);
                                    if (key >= walked_below) walk_key(root, key);

@@ -66,6 +66,17 @@ object_weight weigh_as_entry(const path_hash& path, const expiry_store& moments)
     return out;
 }
 
+// Whether the last write has no moment, and each moment that was set came with a write that has lost to it.
+bool has_beaten(const register_store<value>& writes, const expiry_store& moments) {
+    const auto* last = writes.size() < 2 ? nullptr : latest(writes);
+    return last != nullptr && !moments.has_carried_by(last->at) &&
+           std::ranges::all_of(moments, [&](const expiry_store::entry& one) {
+               return one.payload < 0 ||
+                      std::ranges::any_of(
+                          writes, [&](const auto& write) { return write.at == one.at; });
+           });
+}
+
 } // namespace
 
 std::int64_t expiry_index::moment_of(const map_store& root, std::string_view key) {
@@ -153,7 +164,7 @@ void expiry_index::put_entry(map_store& root, object_weight& weight, std::string
     path_hash path = path_hash{}.child(key, expiry_type);
     weight.subtract(weigh_as_entry(path, before));
     weight.add(weigh_as_entry(path, after));
-    only_carried_ += std::size_t{after.is_only_carried()} - std::size_t{before.is_only_carried()};
+    following_ += std::size_t{after.follows_objects()} - std::size_t{before.follows_objects()};
     std::int64_t before_ms = before.moment_ms();
     std::int64_t after_ms = after.moment_ms();
     if (after.empty()) {
@@ -188,7 +199,8 @@ bool expiry_index::change(map_store& root, object_weight& weight, std::string_vi
     was_used_ = was_used_ || !moments.empty();
     had_carried_ = had_carried_ || moments.has_carried();
     std::int64_t moment_ms = moments.moment_ms();
-    if (map_timer timer = moments.size() == 1 ? timer_for(*moments.begin()) : map_timer()) {
+    if (map_timer timer = moments.size() == 1 && !moments.is_outlived ? timer_for(*moments.begin())
+                                                                      : map_timer()) {
         // An image has the moments behind the types that come before `expiry`.
         place first = first_of_key(root, key);
         if (is_of_key(first, key) && first->key.type() < expiry_type) {
@@ -313,13 +325,14 @@ bool expiry_index::release(std::size_t& left) {
 void expiry_index::check_invariants(const map_store& root) const {
     std::size_t timers = 0;
     std::size_t ordered = 0;
-    std::size_t only_carried = 0;
+    std::size_t following = 0;
     std::uint64_t hidden_bytes = 0;
     for (place at = root.children().begin(); at != place(); ++at) {
         std::string_view key = at->key.name();
         if (map_timer timer = at.timer()) {
             ++timers;
             WEFT_CHECK(find_moments(root, key) == at && root.find({key, expiry_type}) == nullptr);
+            WEFT_CHECK(!outlives(root, key, timer_at(at)));
             WEFT_CHECK(timer.due() > hidden_upto_ms_ && timer.due() >= next_ms_);
             WEFT_CHECK(timer.due() >= root_timers::earliest(root.children()));
         }
@@ -327,13 +340,12 @@ void expiry_index::check_invariants(const map_store& root) const {
         const auto& moments = at->value.as<expiry_store>();
         ordered += moments.moment_ms() == never_ms ? 0 : 1;
         if (moments.moment_ms() <= hidden_upto_ms_) hidden_bytes += state_bytes_of_key(root, key);
-        if (!moments.is_only_carried()) continue;
-        ++only_carried;
+        following += moments.follows_objects() ? 1 : 0;
         WEFT_CHECK(moments.is_outlived == outlives(root, key, moments));
     }
     WEFT_CHECK(hidden_bytes == hidden_bytes_);
     WEFT_CHECK(has_packed() || (packed_.objects == 0 && packed_.state_bytes == 0));
-    WEFT_CHECK(timers == timers_ && ordered == order_.size() && only_carried == only_carried_);
+    WEFT_CHECK(timers == timers_ && ordered == order_.size() && following == following_);
 }
 
 bool outlives(const object& objects, const expiry_store& moments) {
@@ -348,6 +360,11 @@ bool outlives(const object& objects, const expiry_store& moments) {
 }
 
 bool outlives(const map_store& root, std::string_view key, const expiry_store& moments) {
+    if (moments.empty()) return false;
+    if (!moments.is_only_carried()) {
+        const object* plain = root.children().find(child_ref{key, {type_kind::lww_register}});
+        return plain != nullptr && has_beaten(*plain->unhidden().writes(), moments);
+    }
     for (auto at = first_of_key(root, key); is_of_key(at, key); ++at) {
         if (at->key.type().kind != type_kind::bounded_counter &&
             outlives(at->value.unhidden(), moments))

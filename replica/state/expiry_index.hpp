@@ -42,6 +42,12 @@ public:
     [[nodiscard]] static std::int64_t moment_of(const map_store& root, std::string_view key);
     // All that is stored of the key's expiry, in either form. Empty if it has none.
     [[nodiscard]] expiry_store moments_of(const map_store& root, std::string_view key) const;
+    // Whether the key has a moment that was set with a write that has lost. Such a key is not packed.
+    [[nodiscard]] bool has_beaten_moment(const map_store& root, std::string_view key) const {
+        if (following_ == 0) return false;
+        const expiry_store moments = moments_of(root, key);
+        return moments.is_outlived && !moments.is_only_carried();
+    }
     // What the timer of an entry of the root stands for, and its weight. The entry must have one.
     [[nodiscard]] expiry_store timer_at(const place& entry) const;
     // What that timer adds to the digest and the memory of the state.
@@ -81,8 +87,8 @@ public:
     [[nodiscard]] bool had_carried() const { return had_carried_; }
     // Whether some key has its moment as a timer.
     [[nodiscard]] bool has_timers() const { return timers_ > 0; }
-    // Whether some key is hidden, or has only carried moments. Each write to such a key needs `change`.
-    [[nodiscard]] bool watches_any() const { return hidden_keys_ > 0 || only_carried_ > 0; }
+    // Whether some key is hidden, or has moments that follow its objects. Each write to such a key needs `change`.
+    [[nodiscard]] bool watches_any() const { return hidden_keys_ > 0 || following_ > 0; }
     // Whether some key has expired, and is not removed yet.
     [[nodiscard]] bool hides_any() const { return hidden_keys_ + packed_.keys.size() > 0; }
     // The hidden objects that would otherwise be live.
@@ -161,7 +167,7 @@ private:
     std::int64_t cold_next_ms_ = never_ms;
     std::size_t cold_ = 0;
     std::size_t timers_ = 0;
-    std::size_t only_carried_ = 0;
+    std::size_t following_ = 0;
     std::size_t hidden_keys_ = 0;
     std::size_t hidden_objects_ = 0;
     std::uint64_t hidden_bytes_ = 0;
@@ -169,9 +175,9 @@ private:
     bool had_carried_ = false;
 };
 
-// Whether `objects` has a live write whose replica has carried no moment since: expiry_store::is_outlived.
+// Whether `objects` has a live write whose replica has carried no moment since.
 [[nodiscard]] bool outlives(const object& objects, const expiry_store& moments);
-// The same for all objects of a key.
+// What expiry_store::is_outlived has to be for the moments of a key.
 [[nodiscard]] bool outlives(const map_store& root, std::string_view key,
                             const expiry_store& moments);
 

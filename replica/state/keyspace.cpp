@@ -80,6 +80,11 @@ contested keyspace::apply(const operation& op, value&& argument, dot at, hlc sta
     } else {
         if (undo != nullptr) undo->add(op);
         apply_at(root_, {}, 0, op, std::move(argument), seen, stamp, undo, found, where);
+        // The write that has brought the key's moment may have lost now.
+        if (where.object && op.path.size() == 1 && may_hold_expiries()) [[unlikely]] {
+            if (expiry_store moments = moments_of(op.path[0]); outlives(root_, op.path[0], moments))
+                put_moments(op.path[0], std::move(moments));
+        }
     }
     for (field_index& one : indexes_) one.after_change(root_, op.path[0], where.came_or_went);
     if (is_sorted) orders_.after_change(root_, op.path);
@@ -423,7 +428,8 @@ void keyspace::load(std::span<const std::string_view> path, type_id type, object
         change();
     } else { // a sorted set comes behind its moments
         (void)expiries_.change(root_, weight_, path[0], [&](expiry_store& moments) {
-            moments.is_outlived = moments.is_outlived || outlives(fragment, moments);
+            moments.is_outlived =
+                moments.is_outlived || (moments.is_only_carried() && outlives(fragment, moments));
             change();
         });
     }

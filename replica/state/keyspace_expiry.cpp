@@ -40,7 +40,7 @@ bool keyspace::has_come(std::string_view key) const {
 bool keyspace::is_watched(std::string_view key) const {
     const expiry_store* moments = expiries_.watches_any() ? expiry_entry(key) : nullptr;
     return moments != nullptr &&
-           (moments->is_only_carried() || moments->moment_ms() <= expiries_.hidden_upto_ms());
+           (moments->follows_objects() || moments->moment_ms() <= expiries_.hidden_upto_ms());
 }
 
 // An operation that empties an object would take the object's timer along.
@@ -73,7 +73,9 @@ void keyspace::apply_with_expiry(const operation& op, value&& argument, const op
     if (is_usual && !is_hidden(key)) {
         apply_at(root_, {}, 0, op, std::move(argument), seen, stamp, nullptr, found, where);
         auto entry = root_.children().locate(child_ref{key, op.type}, found);
-        if (expiries_.replace_timer(root_, weight_, entry, {seen.at, op.moment}, seen)) return;
+        if (!where.object &&
+            expiries_.replace_timer(root_, weight_, entry, {seen.at, op.moment}, seen))
+            return;
         is_applied = true;
     }
     // NOLINTNEXTLINE(bugprone-use-after-move): a moved `argument` is not read, because `is_applied` is set
@@ -86,7 +88,10 @@ void keyspace::apply_with_expiry(const operation& op, value&& argument, const op
         bool was_live = was_known && find(op.path, op.type) != nullptr;
         write_moments(moments, op, argument, seen);
         if (!is_applied) apply_shown(op, std::move(argument), seen, stamp, undo, where);
-        if (!moments.is_only_carried()) return;
+        if (!moments.is_only_carried()) {
+            moments.is_outlived = outlives(root_, key, moments);
+            return;
+        }
         // Mostly the operation tells, and the objects need not be searched.
         bool stays_covered = was_known && !moments.is_outlived &&
                              op.type.kind != type_kind::expiry &&
@@ -107,7 +112,7 @@ void keyspace::put_moments(std::string_view key, expiry_store moments) {
     if (cold_) cold_->thaw(*this, key, false);
     (void)expiries_.change(root_, weight_, key, [&](expiry_store& there) {
         there = std::move(moments);
-        there.is_outlived = there.is_only_carried() && outlives(root_, key, there);
+        there.is_outlived = outlives(root_, key, there);
     });
 }
 

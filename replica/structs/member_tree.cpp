@@ -1,5 +1,6 @@
 #include "replica/structs/member_tree.hpp"
 
+#include "base/limits.hpp"
 #include "base/shell_word.hpp"
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/list_edits.hpp"
@@ -7,6 +8,7 @@
 #include "replica/state/attachment_table.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/type_rules.hpp"
+#include "replica/state/withdrawn_maps.hpp"
 #include "replica/structs/merging.hpp"
 #include "replica/structs/packed_members.hpp"
 #include "replica/structs/plain_content.hpp"
@@ -42,6 +44,30 @@ member_tree emptied(const member_tree& of) {
 
 bool is_retyped(const member_tree& of) {
     return std::ranges::any_of(of.former, [](const auto* one) { return one->read != nullptr; });
+}
+
+// Adds the paths of the stored fields that each writer of this struct writes, also an older one.
+void find_required(const stored_fields& map, const member_tree& of,
+                   const std::vector<std::string>& above,
+                   std::vector<std::vector<std::string>>& out) {
+    using form = member_tree::form;
+    for (const member_tree& one :
+         std::span(of.parts).first(of.what == form::choice ? 1 : of.parts.size())) {
+        std::string_view name = one.name;
+        for (const former_field* former : one.former) {
+            if (!former->is_one_way() && map.find(former->name) != nullptr) name = former->name;
+        }
+        const auto* there = map.find(name);
+        if (there == nullptr || one.is_optional) continue;
+        std::vector<std::string> path = above;
+        path.emplace_back(name);
+        if (one.is_whole || one.what == form::value || one.what == form::list) {
+            out.push_back(std::move(path));
+        } else if (there->key.type().kind == type_kind::map && one.what != form::dictionary) {
+            find_required(map.below(name, &there->value),
+                          one.defaults != nullptr ? one.defaults(one) : one, path, out);
+        }
+    }
 }
 
 // Writes the fields of one map. After the first error it does nothing more.
@@ -106,6 +132,7 @@ private:
         std::optional<type_id> type;
         std::optional<value> content;
         bool has_siblings = false; // only of a named member
+        bool is_withdrawn = false;
     };
 
     void keep(result<void> step) {
@@ -184,6 +211,7 @@ private:
             const auto* there = now.find(out.name, usual_type(member));
             if (there == nullptr) return;
             out.type = there->key.type();
+            out.is_withdrawn = out.type->kind == type_kind::map && is_withdrawn(&there->value);
             out.has_siblings = member.is_named && now.has_siblings(member.name, member.former);
             if (member.what != form::value && !is_register(out.type->kind)) return;
             if (member.shape != nullptr && member.shape->as_json != nullptr &&
@@ -214,17 +242,60 @@ private:
         for (const former_field* one : member.former) clear(one->name);
     }
 
+    // Empties an optional struct, and leaves the marks of replica/state/withdrawn_maps.hpp. A rule that keeps
+    // removes decides by itself between a removal and an edit.
+    void withdraw(const member_tree& member) {
+        std::vector<std::vector<std::string>> required;
+        std::string_view name;
+        bool is_done = false;
+        read([&](const stored_fields& now) {
+            name = now.name_in_use(member.name, member.former);
+            const auto* there = now.find(name, {type_kind::map});
+            if (there == nullptr || there->key.type().kind != type_kind::map) return;
+            is_done = is_withdrawn(&there->value);
+            find_required(now.below(name, &there->value), member.defaults(member), {}, required);
+        });
+        if (is_done) return;
+        write_absent(member);
+        for (const auto& names : required) {
+            object_path field = path_.child(name);
+            object_path mark = field.child(emptied_field);
+            for (const std::string& one : names) {
+                field = field.child(one);
+                mark = mark.child(one);
+            }
+            const object_path::parts parts(mark);
+            if (outcome_ && path_names(parts).size() <= limits::map_depth_max &&
+                !keeps_removes(field))
+                keep(all_.write(operation_at(parts, type_kind::lww_register, action::retract)));
+        }
+    }
+
+    bool keeps_removes(const object_path& field) {
+        bool out = false;
+        keep(all_.read([&](const state_view& now) {
+            const rule* by = now.conflicts.rules().find_how(object_path::parts(field), {});
+            out = by != nullptr && by->keeps_removes;
+        }));
+        return out;
+    }
+
     void write_field(const member_tree* before, const member_tree& after) {
         if (after.is_named) before = nullptr;
         if (!outcome_ || (before != nullptr && is_same_content(*before, after))) return;
         if (after.is_absent) {
             if (before != nullptr) check_seen(*before, false);
-            return write_absent(after);
+            return after.defaults != nullptr && !after.is_whole ? withdraw(after)
+                                                                : write_absent(after);
         }
         if (after.is_whole) return write_whole(before, after);
         if (is_list_of_values(after)) return write_packed(before, after);
         stored_member now = look_at(after);
-        if (after.what == form::value && after.type.kind == type_kind::list && !is_retyped(after))
+        if (now.is_withdrawn) {
+            remove(now.name);
+            now = {now.name, {}, {}};
+        }
+        if (after.what == form::value && is_merged_by_element(after, now) && !is_retyped(after))
             return write_elements(before, after, now);
         if (before != nullptr &&
             !(after.what == form::value && now.content && reads_as(after, *now.content)))
@@ -242,6 +313,10 @@ private:
             now = {now.name, {}, {}};
             before = nullptr;
         }
+        if (after.has_attachments && before != nullptr && now.content &&
+            bracket_of(*now.content) == '[')
+            return write_value(nullptr, with_unseen_files(*before, after, now.name, *now.content),
+                               now);
         if (after.what == form::value) return write_value(before, after, now);
         std::string_view json = now.content ? now.content->as_json().value_or("") : "";
         if (before == nullptr && !json.empty() && is_stored_as_json(after)) return;
@@ -329,7 +404,47 @@ private:
                              json_as::values));
     }
 
-    // A form that saves a plain vector replaces what others have added meanwhile.
+    // A rule that names the field needs a register to decide about.
+    bool is_merged_by_element(const member_tree& member, const stored_member& now) {
+        if (member.type.kind == type_kind::list) return true;
+        if (!member.has_attachments) return false;
+        if (now.type) return now.type->kind == type_kind::list;
+        const auto by = rule_for(path_.child(now.name));
+        return !by || by->field.empty();
+    }
+
+    std::optional<rule> rule_for(const object_path& field, type_id type = {}) {
+        std::optional<rule> out;
+        keep(all_.read([&](const state_view& now) {
+            if (const rule* by = now.conflicts.rules().find(object_path::parts(field), type))
+                out = *by;
+        }));
+        return out;
+    }
+
+    // An edit of a stored array keeps the files that its writer was not shown: those that came after a
+    // form was read, and those of concurrent writes that no rule has decided against.
+    member_tree with_unseen_files(const member_tree& before, member_tree after,
+                                  std::string_view name, const value& stored) {
+        std::vector<value> all = merge_elements(before.content, after, stored);
+        const std::vector<value> shown = elements_of_json(stored).value_or(std::vector<value>());
+        std::set<value> known(all.begin(), all.end());
+        known.insert(shown.begin(), shown.end());
+        read([&](const stored_fields& now) {
+            const auto* writes = now.find(name)->value.writes();
+            if (writes == nullptr || now.is_governed(name, {})) return;
+            for (const auto& one : *writes) {
+                for (const value& file :
+                     elements_of_json(one.payload.content).value_or(std::vector<value>())) {
+                    if (known.insert(file).second) all.push_back(file);
+                }
+            }
+        });
+        after.content = json_array_of_vector(all);
+        return after;
+    }
+
+    // A form that saves a vector of strings replaces what others have added meanwhile.
     void report_unseen_files(const value& as_read, const member_tree& after, const value& stored) {
         if (is_current_) return;
         if (auto lost = lost_reference(stored, std::array{as_read, after.content}))
@@ -433,18 +548,11 @@ private:
 
     // Older programs never see what a rule decides for the new name alone.
     void check_rules(std::string_view name, std::string_view former, type_id type) {
-        bool differ = false;
-        keep(all_.read([&](const state_view& now) {
-            const rules& all = now.conflicts.rules();
-            if (all.empty()) return;
-            const rule* of_new = all.find(object_path::parts(path_.child(name)), type);
-            if (of_new == nullptr || of_new->field.empty()) return;
-            const rule* of_old = all.find(object_path::parts(path_.child(former)), type);
-            rule renamed = *of_new;
-            renamed.field = former;
-            differ = of_old == nullptr || to_string(*of_old) != to_string(renamed);
-        }));
-        if (differ)
+        auto renamed = rule_for(path_.child(name), type);
+        if (!renamed || renamed->field.empty()) return;
+        renamed->field = former;
+        const auto of_old = rule_for(path_.child(former), type);
+        if (!of_old || to_string(*of_old) != to_string(*renamed))
             all_.warn(
                 "struct.rules_differ", "a renamed member",
                 "the rule for the field '" + std::string(name) +
@@ -530,6 +638,25 @@ private:
         return out;
     }
 
+    // The writer may have meant to rename these rows, and their successors get only what it knows of them.
+    void check_replaceable(std::string_view name,
+                           const std::map<item_id, const member_tree*>& rows) {
+        std::optional<std::string> unknown;
+        read([&](const stored_fields& now) {
+            for (const stored_fields& one : now.list(name)) {
+                if (const auto row = rows.find(one.item()); !unknown && row != rows.end())
+                    unknown = unknown_field(one, *row->second);
+            }
+        });
+        if (unknown)
+            refuse(errc::wrong_type, name,
+                   "has an element whose new name makes it a new element, which would lose the "
+                   "field '" +
+                       *unknown +
+                       "' that this program does not know. Give the elements a key, or remove "
+                       "the element in one update and add its successor in another");
+    }
+
     void write_list(const member_tree* before, const member_tree& after, std::string_view name) {
         const stored_list stored = read_list(after, name);
         if (!outcome_) return;
@@ -541,7 +668,15 @@ private:
         }
         object_path list = path_.child(name);
         std::vector<planned_element> plan;
-        for (const auto& from : match_elements(base, after.parts)) {
+        std::vector<std::size_t> renamed;
+        const auto origins = match_elements(base, after.parts, &renamed);
+        std::map<item_id, const member_tree*> replaced;
+        for (std::size_t at : renamed) {
+            if (const auto& there = stored_at[at])
+                replaced.emplace(stored.items[there->at], &stored.elements[there->at]);
+        }
+        if (!replaced.empty()) check_replaceable(name, replaced);
+        for (const auto& from : origins) {
             const member_tree& wanted = after.parts[plan.size()];
             planned_element& one = plan.emplace_back();
             if (!from) continue;

@@ -34,12 +34,16 @@ struct member_tree {
     std::vector<member_tree> parts = {};
     former_fields former = {};
     const shape_type* shape = nullptr; // null in a struct
-    // Of a list: an element of it. Of a record: its defaults. Both get this part.
+    // Of a list: an element of it. Of a record, also an absent one: its defaults. Both get this part.
     member_tree (*read_element)(const stored_fields&, const member_tree&) = nullptr;
     member_tree (*defaults)(const member_tree&) = nullptr;
     // Of a value in a struct: a stored value, after the member has held it. Null if that changes nothing.
     value (*reread)(const value&) = nullptr;
     bool is_whole = false; // as in field_of
+    // An array of attachments. A new field for it is a list; a stored array stays one.
+    bool has_attachments = false;
+    // Of an element: the caller's number for it, which tells it from others as a key does. 0 for none.
+    std::int64_t identity = 0;
 };
 
 // Whether every element that a struct has written holds this part of its key.

@@ -1,6 +1,7 @@
 #pragma once
 #include "crdt/json_array.hpp"
 #include "replica/structs/member_tree.hpp"
+#include "replica/types/attachment.hpp"
 
 #include <algorithm>
 #include <array>
@@ -288,11 +289,26 @@ template <class T>
     return content ? value(value_traits<T>::wrap(*content)) : stored;
 }
 
+// Whether T is a std::vector of attachments. Both may be optional.
+template <class T>
+inline constexpr bool is_attachment_vector =
+    std::same_as<T, std::vector<attachment>> ||
+    std::same_as<T, std::vector<std::optional<attachment>>>;
+template <class T>
+inline constexpr bool is_attachment_vector<std::optional<T>> = is_attachment_vector<T>;
+
+// The tree of a new struct or variant.
+template <class T>
+[[nodiscard]] member_tree default_tree(const member_tree& /*member*/) {
+    return struct_codec::tree_of(T{});
+}
+
 // Fills in how a member is stored, and its content.
 template <class T>
 void describe_field(const T& content, member_tree& out) {
     static_assert(check_field<T>());
     if constexpr (value_member<T>) out.reread = &reread<T>;
+    out.has_attachments = is_attachment_vector<T>;
     if constexpr (is_optional<T>) {
         out.is_optional = true;
         out.is_absent = !content;
@@ -300,6 +316,9 @@ void describe_field(const T& content, member_tree& out) {
             if (content) out.content = value_traits<T>::wrap(content);
         } else if (content) {
             struct_codec::describe_field(*content, out);
+        } else if constexpr (has_fields<typename T::value_type> ||
+                             is_variant<typename T::value_type>) {
+            out.defaults = &default_tree<typename T::value_type>;
         }
     } else if constexpr (value_member<T>) {
         out.content = value_traits<T>::wrap(content);
@@ -341,8 +360,7 @@ void describe_map(const T& content, member_tree& out) {
     };
     if constexpr (has_fields<T>) {
         out.what = member_tree::form::record;
-        if constexpr (requires { T{}; })
-            out.defaults = [](const member_tree&) { return struct_codec::tree_of(T{}); };
+        if constexpr (requires { T{}; }) out.defaults = &default_tree<T>;
         out.parts.reserve(field_count<T>);
         struct_codec::each_field<T>([&](const auto& line, former_fields former) {
             struct_codec::describe_line(line, former, content.*line.member,

@@ -23,22 +23,35 @@ std::string fingerprint(const member_tree& of) {
     return std::string(as_text(out.view()));
 }
 
-// Empty if the element has no key.
-std::string element_key(const member_tree& element) {
-    std::string out;
-    for (const member_tree& part : element.parts) {
-        if (part.is_key) out += fingerprint(part);
+// The key of each element; empty if it has none. An identity that both versions have stands in for a key.
+std::vector<std::string> element_keys(const std::vector<member_tree>& elements,
+                                      const std::vector<member_tree>& other_version) {
+    std::set<std::int64_t> shared;
+    for (const member_tree& one : other_version) {
+        if (one.identity != 0) shared.insert(one.identity);
+    }
+    std::vector<std::string> out;
+    for (const member_tree& one : elements) {
+        std::string& key = out.emplace_back();
+        for (const member_tree& part : one.parts) {
+            if (part.is_key) key += fingerprint(part);
+        }
+        if (key.empty() && shared.contains(one.identity)) key = std::to_string(one.identity);
     }
     return out;
 }
 
-std::vector<value> identities_of(const std::vector<member_tree>& elements,
-                                 const std::set<std::string>& ambiguous) {
+// One version of a list.
+struct keyed_elements {
+    const std::vector<member_tree>& all;
+    std::vector<std::string> keys;
+};
+
+std::vector<value> identities_of(const keyed_elements& of, const std::set<std::string>& ambiguous) {
     std::vector<value> out;
-    for (const member_tree& one : elements) {
-        std::string key = element_key(one);
-        if (ambiguous.contains(key)) key = fingerprint(one);
-        out.push_back(value::of_bytes(as_bytes(key)));
+    for (std::size_t at = 0; at < of.all.size(); ++at) {
+        out.push_back(value::of_bytes(
+            as_bytes(ambiguous.contains(of.keys[at]) ? fingerprint(of.all[at]) : of.keys[at])));
     }
     return out;
 }
@@ -65,7 +78,7 @@ std::size_t likeness(const member_tree& one, const member_tree& other) {
 }
 
 // Pairs the edited elements of a replaced range, the most alike first.
-void match_edited(const std::vector<member_tree>& before, const std::vector<member_tree>& after,
+void match_edited(const keyed_elements& before, const keyed_elements& after,
                   const replacement& range, std::vector<bool>& taken,
                   std::vector<std::optional<element_origin>>& out) {
     constexpr std::size_t shift_max = 50;
@@ -75,15 +88,15 @@ void match_edited(const std::vector<member_tree>& before, const std::vector<memb
     std::vector<candidate> all;
     for (std::size_t to = range.new_first; to < range.new_end; ++to) {
         if (out[to]) continue;
-        const std::string key = element_key(after[to]);
+        const member_tree& edited = after.all[to];
         std::size_t same = range.first + to - range.new_first;
         for (std::size_t from = same - std::min(shift_max, same - range.first);
              from < std::min(range.end, same + shift_max); ++from) {
-            if (element_key(before[from]) != key) continue;
-            std::size_t alike = likeness(before[from], after[to]);
-            bool is_one_thing = after[to].parts.size() == 1 ||
-                                after[to].what == member_tree::form::value ||
-                                after[to].what == member_tree::form::list;
+            if (before.keys[from] != after.keys[to]) continue;
+            std::size_t alike = likeness(before.all[from], edited);
+            bool is_one_thing = edited.parts.size() == 1 ||
+                                edited.what == member_tree::form::value ||
+                                edited.what == member_tree::form::list;
             if (alike > 0 || (from == same && is_one_thing))
                 all.push_back({alike, std::max(from, same) - std::min(from, same), from, to});
         }
@@ -97,6 +110,74 @@ void match_edited(const std::vector<member_tree>& before, const std::vector<memb
         out[one.to] = element_origin{one.from};
     }
 }
+
+// The single values of a row and of the maps in it, by their paths.
+using row_values = std::map<std::string, const member_tree*>;
+
+void add_values(const member_tree& map, const std::string& above, row_values& out) {
+    if (map.what == member_tree::form::set || map.what == member_tree::form::list) return;
+    for (const member_tree& part : map.parts) {
+        if (part.what != member_tree::form::value) {
+            add_values(part, above + part.name + '\xff', out);
+        } else if (!part.is_absent) {
+            out[above + part.name] = &part;
+        }
+    }
+}
+
+row_values values_of_row(const member_tree& row) {
+    row_values out;
+    add_values(row, "", out);
+    return out;
+}
+
+// Without a key, a changed string may be the row's name: then this is another row, however alike the rest
+// is. So unless the string is only corrected, some string has to stay that no other row has. Where other
+// rows have the changed string, too, such a number is enough.
+class rename_check {
+public:
+    explicit rename_check(const std::vector<member_tree>& rows) : rows_(rows) {}
+
+    bool is_renamed(const member_tree& row, const member_tree& edited) {
+        const row_values wanted = values_of_row(edited);
+        bool changes_string = false;
+        bool changes_name = false;
+        row_values staying;
+        for (const auto& [path, was] : values_of_row(row)) {
+            const auto same = wanted.find(path);
+            if (same == wanted.end() || was->content.as_text() == "") continue;
+            const value& content = same->second->content;
+            const auto text = was->content.as_text();
+            if (content == was->content) {
+                staying.emplace(path, was);
+            } else if (text && was->type.kind != type_kind::text &&
+                       !is_correction(*text, content.as_text().value_or(""))) {
+                changes_string = true;
+                changes_name = changes_name || is_unique(path, was->content);
+            }
+        }
+        return changes_string && std::ranges::none_of(staying, [&](const auto& one) {
+                   const value& content = one.second->content;
+                   const bool is_number =
+                       content.as_time_ms() || value_traits<double>::unwrap(content);
+                   return (content.as_text() || (is_number && !changes_name)) &&
+                          is_unique(one.first, content);
+               });
+    }
+
+private:
+    bool is_unique(const std::string& path, const value& content) {
+        if (uses_.empty()) {
+            for (const member_tree& row : rows_) {
+                for (const auto& [where, one] : values_of_row(row)) ++uses_[{where, one->content}];
+            }
+        }
+        return uses_[{path, content}] == 1;
+    }
+
+    const std::vector<member_tree>& rows_;
+    std::map<std::pair<std::string, value>, std::size_t> uses_;
+};
 
 // Whether two insertions at one place would join to one word. Two numbers get no space, because they are two
 // answers to one question.
@@ -166,17 +247,20 @@ bool is_same_content(const member_tree& one, const member_tree& other) {
 }
 
 std::vector<std::optional<element_origin>> match_elements(const std::vector<member_tree>& before,
-                                                          const std::vector<member_tree>& after) {
+                                                          const std::vector<member_tree>& after,
+                                                          std::vector<std::size_t>* renamed) {
     if (before.empty()) return std::vector<std::optional<element_origin>>(after.size());
+    const keyed_elements old{before, element_keys(before, after)};
+    const keyed_elements wanted{after, element_keys(after, before)};
     std::set<std::string> ambiguous{""};
-    for (const auto* elements : {&before, &after}) {
-        std::set<std::string> keys;
-        for (const member_tree& one : *elements) {
-            if (auto [key, is_new] = keys.insert(element_key(one)); !is_new) ambiguous.insert(*key);
+    for (const keyed_elements* version : {&old, &wanted}) {
+        std::set<std::string_view> keys;
+        for (const std::string& key : version->keys) {
+            if (!keys.insert(key).second) ambiguous.insert(key);
         }
     }
-    std::vector<value> was = identities_of(before, ambiguous);
-    std::vector<value> is = identities_of(after, ambiguous);
+    std::vector<value> was = identities_of(old, ambiguous);
+    std::vector<value> is = identities_of(wanted, ambiguous);
     std::vector<replacement> ranges = element_difference(was, is);
     ranges.push_back({was.size(), was.size(), is.size(), is.size()});
     std::vector<std::optional<element_origin>> out(after.size());
@@ -195,7 +279,16 @@ std::vector<std::optional<element_origin>> match_elements(const std::vector<memb
         taken[same->second] = true;
         left.erase(same);
     }
-    for (const replacement& range : ranges) match_edited(before, after, range, taken, out);
+    for (const replacement& range : ranges) match_edited(old, wanted, range, taken, out);
+    rename_check rows(before);
+    for (std::size_t to = 0; to < out.size(); ++to) {
+        std::optional<element_origin>& one = out[to];
+        if (!one || !wanted.keys[to].empty() || was[one->at] == is[to] ||
+            !rows.is_renamed(before[one->at], after[to]))
+            continue;
+        if (renamed != nullptr) renamed->push_back(one->at);
+        one.reset();
+    }
     std::size_t reached = 0;
     for (auto& one : out) {
         if (!one || one->moved) continue;

@@ -16,9 +16,11 @@ struct element_origin {
     bool moved = false;
 };
 // For each element of `after`; nothing for a new one. Elements with a key are known by it. Others are known
-// by their content, or, if they stay between the same neighbours, by most of their members.
+// by their content, or, if they stay between the same neighbours, by most of their members. But a row whose
+// name changes is a new one; `renamed` gets the positions that those had in `before`.
 [[nodiscard]] std::vector<std::optional<element_origin>>
-match_elements(const std::vector<member_tree>& before, const std::vector<member_tree>& after);
+match_elements(const std::vector<member_tree>& before, const std::vector<member_tree>& after,
+               std::vector<std::size_t>* renamed = nullptr);
 
 // `base` with the edits of both sides; an edit that both have made counts once. Nothing if they have changed
 // the same words in different ways.

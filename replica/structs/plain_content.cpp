@@ -2,7 +2,6 @@
 
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/list_edits.hpp"
-#include "crdt/sequence/text_difference.hpp"
 #include "replica/api/sequence_handles.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
@@ -66,34 +65,13 @@ member_tree tree_of_element(const value& content, std::string_view key_field) {
     return out;
 }
 
-// Without a key, a changed string may be the element's name: then this is another element, however alike the
-// rest is. So unless the string is only corrected, some string has to stay that no other element has.
-void unpair_renamed(std::span<const stored_part> old, const std::vector<member_tree>& after,
-                    std::vector<std::optional<element_origin>>& origins) {
-    std::map<std::pair<std::string_view, std::string_view>, std::size_t> uses;
-    for (const stored_part& element : old) {
-        for (const stored_part& field : element.parts) {
-            if (auto text = field.content.as_text()) ++uses[{field.name, *text}];
-        }
-    }
-    for (std::size_t at = 0; at < after.size(); ++at) {
-        const std::vector<member_tree>& wanted = after[at].parts;
-        std::optional<element_origin>& from = origins[at];
-        if (!from || after[at].what != member_tree::form::dictionary ||
-            std::ranges::any_of(wanted, &member_tree::is_key))
-            continue;
-        bool is_renamed = false;
-        bool is_recognized = false;
-        for (const stored_part& field : old[from->at].parts) {
-            const std::string_view text = field.content.as_text().value_or("");
-            auto same = std::ranges::find(wanted, field.name, &member_tree::name);
-            if (text.empty() || same == wanted.end()) continue;
-            const bool stays = same->content == field.content;
-            is_recognized = is_recognized || (stays && uses[{field.name, text}] == 1);
-            is_renamed = is_renamed || (!stays && field.type != type_id{type_kind::text} &&
-                                        !is_correction(text, same->content.as_text().value_or("")));
-        }
-        if (is_renamed && !is_recognized) from.reset();
+// Gives the parts of a tree the types that they are stored as.
+void note_stored_types(const stored_part& stored, member_tree& into) {
+    for (const stored_part& field : stored.parts) {
+        const auto part = std::ranges::find(into.parts, field.name, &member_tree::name);
+        if (part == into.parts.end()) continue;
+        part->type = field.type.value_or(type_id{});
+        if (part->type.kind == type_kind::map) note_stored_types(field, *part);
     }
 }
 
@@ -139,10 +117,9 @@ public:
         std::vector<member_tree> before;
         std::vector<member_tree> after;
         for (const stored_part& one : old)
-            before.push_back(tree_of_element(one.content, key_field_));
+            note_stored_types(one, before.emplace_back(tree_of_element(one.content, key_field_)));
         for (const value& one : wanted) after.push_back(tree_of_element(one, key_field_));
-        auto origins = match_elements(before, after);
-        unpair_renamed(old, after, origins);
+        const auto origins = match_elements(before, after);
         struct new_object {
             std::size_t of;
             type_id type;

@@ -22,6 +22,7 @@ member_tree part_of_type(const shape_type& type, std::string_view name) {
     out.type = {type.stored_as};
     out.shape = &type;
     out.is_whole = type.is_whole;
+    out.has_attachments = type.has_attachments;
     if (type.what == tree_form::list) out.read_element = &read_element_by_shape;
     if (type.what == tree_form::record) out.defaults = &defaults_by_shape;
     return out;
@@ -239,6 +240,7 @@ private:
         path_.push_back(all.name);
         for (member_tree& one : given) {
             member_tree element = part_of_type(*all.shape->inner, std::to_string(all.parts.size()));
+            element.identity = one.identity;
             fit(element, std::move(one));
             element.name.clear();
             element.is_absent = false; // a set holds null as a value

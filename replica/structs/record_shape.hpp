@@ -33,7 +33,8 @@ struct shape_type {
     const std::vector<shape_member>* members = nullptr; // of a record
     // Of the kind `any`: what a map, set, list or multi-value register holds, as one JSON value.
     value (*as_json)(const stored_fields& in, const stored_fields::entry& field) = nullptr;
-    bool is_whole = false; // as in field_of
+    bool is_whole = false;        // as in field_of
+    bool has_attachments = false; // as in member_tree
 };
 
 struct shape_member {

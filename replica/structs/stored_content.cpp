@@ -74,6 +74,30 @@ bool is_stored(const stored_fields& in, const member_tree& part, bool as_read) {
     return map && is_same(*map, part);
 }
 
+std::optional<std::string> unknown_field(const stored_fields& map, const member_tree& as_read) {
+    using form = member_tree::form;
+    for (std::string_view name : map.names()) {
+        const auto part = std::ranges::find_if(as_read.parts, [&](const member_tree& one) {
+            return one.name == name ||
+                   std::ranges::count(one.former, name, &former_field::name) > 0;
+        });
+        std::optional<std::string> out;
+        if (part == as_read.parts.end()) {
+            if (as_read.what == form::record) out = name;
+        } else if (part->what == form::list && !is_list_of_values(*part)) {
+            const std::vector<stored_fields> rows = map.list(name);
+            for (std::size_t at = 0; !out && at < std::min(rows.size(), part->parts.size()); ++at)
+                out = unknown_field(rows[at], part->parts[at]);
+        } else if (!part->is_absent && part->what != form::value && part->what != form::set &&
+                   part->what != form::list) {
+            if (const auto inner = part->is_whole ? map.whole(name) : map.map(name))
+                out = unknown_field(*inner, *part);
+        }
+        if (out) return out;
+    }
+    return std::nullopt;
+}
+
 bool has_unseen_value(const stored_fields& in, const member_tree& as_read) {
     using form = member_tree::form;
     if (as_read.what == form::set || as_read.what == form::list) return false;

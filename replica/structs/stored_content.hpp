@@ -20,4 +20,8 @@ namespace weft {
 // Whether the form showed this optional with a value that a rule governs, and it is empty now.
 [[nodiscard]] bool was_emptied_unseen(const stored_fields& in, const member_tree& as_read);
 
+// The name of a field at or below the map that `as_read`, which was read from it, has no member for.
+[[nodiscard]] std::optional<std::string> unknown_field(const stored_fields& map,
+                                                       const member_tree& as_read);
+
 } // namespace weft

@@ -5,6 +5,7 @@
 #include "crdt/tree/node_place.hpp"
 #include "replica/state/field_value.hpp"
 #include "replica/state/object_content.hpp"
+#include "replica/state/withdrawn_maps.hpp"
 #include "replica/structs/stored_part.hpp"
 
 #include <algorithm>
@@ -381,7 +382,8 @@ std::vector<value> stored_fields::set(std::string_view name, element_kind prefer
 std::optional<stored_fields> stored_fields::map(std::string_view name) const {
     if (auto content = json_in(name, '{')) return below(name, nullptr).opened(*content);
     const object* there = of_kind(name, type_kind::map);
-    return there == nullptr ? std::nullopt : std::optional(below(name, there));
+    return there == nullptr || is_withdrawn(there) ? std::nullopt
+                                                   : std::optional(below(name, there));
 }
 
 std::optional<stored_fields> stored_fields::whole(std::string_view name) const {

@@ -3,6 +3,7 @@
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/core.hpp"
 #include "replica/state/operation_checks.hpp"
+#include "replica/state/withdrawn_maps.hpp"
 #include "replica/trees/kept_outline.hpp"
 #include "replica/undo/content_hash.hpp"
 #include "replica/undo/part_reading.hpp"
@@ -77,7 +78,8 @@ dot newest_increment(const object& number, replica_id self) {
 result<void> step_recorder::write(core& into, operation&& op) {
     if (op.type.kind == type_kind::bounded_counter)
         return refuse_recording(op, "a change of a bounded counter");
-    const path_view path = op.path; // outlives the operation
+    const path_view path = op.path;                          // outlives the operation
+    if (is_in_marks(path)) return into.apply(std::move(op)); // they go with the next write there
     const bool is_expiry = op.type.kind == type_kind::expiry;
     if (is_format_open_ && !is_sequence(op.type.kind)) finish_format(into.view());
     const bool gives_moment = is_expiry || op.moment > 0;

@@ -42,6 +42,34 @@ class Elements(Case):
             self.assertIn("no element has the key field", str(answer))
 
 
+class Registers(Case):
+    def merged(self, first, later):
+        """Both members, after they have each applied an operation while they were apart."""
+        a = Node(self, "a")
+        b = Node(self, "b", "--peer", a.url)
+        a.ops({"op": "set", "key": "met", "value": 1})
+        eventually("b has it", lambda: b.weft("get", "met").returncode == 0)
+        b.do("link pause", "a")
+        a.ops(first)
+        time.sleep(0.01)
+        b.ops(later)
+        b.do("link resume", "a")
+        eventually("they are equal", lambda: a.status()["digest"] == b.status()["digest"])
+        return a, b
+
+    def test_an_array_that_loses_a_photo_is_a_conflict(self):
+        photos = [f"weft-attachment:1:{digit * 64}:1:image/png" for digit in "12"]
+        for node in self.merged(*({"op": "set", "key": "i", "field": "photos", "value": [one]} for one in photos)):
+            self.assertEqual(node.status()["conflicts_waiting"], 1)
+
+    def test_a_later_value_gets_no_expiry_of_a_concurrent_one(self):
+        trial = {"op": "set", "key": "plan", "value": "trial", "expire_ms": 3_600_000}
+        for node in self.merged(trial, {"op": "set", "key": "plan", "value": "paid"}):
+            shown = node.do("get", "plan", "--json")
+            self.assertIn("paid", shown)
+            self.assertNotIn("expires", shown)
+
+
 class Documents(Case):
     def test_a_value_that_looks_like_a_map_answers_to_its_field(self):
         node = Node(self, "a")

@@ -1,4 +1,4 @@
-"""Fields that are marked with weft.List and weft.Whole."""
+"""How fields merge, with and without weft.List and weft.Whole."""
 from dataclasses import dataclass, field, make_dataclass, replace
 from datetime import datetime, timezone
 from typing import Annotated
@@ -77,3 +77,47 @@ def test_a_whole_dict_is_replaced_by_one_with_empty_entries(r):
     groups["g:1"] = kind({"a": {"x"}, "b": set()})
     groups["g:1"] = kind({"b": set(), "c": set()})
     assert "a" not in groups["g:1"].all
+
+
+@dataclass
+class Row:
+    what: str = ""
+    done: bool = False
+
+
+@dataclass
+class Checklist:
+    rows: list[Row] = field(default_factory=list)
+    photos: list[weft.Attachment] = field(default_factory=list)
+    signed: Signature | None = None
+
+
+def merged(r, other, first, mine, theirs):
+    r.documents(Checklist, "c:")["c:1"] = first
+    other.meet()
+    r.documents(Checklist, "c:").edit("c:1", mine)
+    other.r.documents(Checklist, "c:").edit("c:1", theirs)
+    other.meet()
+    return r.documents(Checklist, "c:")["c:1"]
+
+
+@pytest.mark.parametrize("change, wanted", [
+    (lambda one: setattr(one.rows[0], "what", "valve B"), Row("valve B", True)),
+    (lambda one: one.rows.append(Row("valve B", one.rows.pop().done)), Row("valve B")),
+])
+def test_only_the_same_object_keeps_its_tick_under_a_new_name(r, other, change, wanted):
+    now = merged(r, other, Checklist([Row("valve A")]), change, lambda one: setattr(one.rows[0], "done", True))
+    assert now.rows == [wanted]
+
+
+def test_attachments_merge_without_a_mark(r, other):
+    one, two = (weft.Attachment(f"weft-attachment:1:{digit * 64}:1:image/png") for digit in "12")
+    now = merged(r, other, Checklist(), lambda it: it.photos.append(one), lambda it: it.photos.append(two))
+    assert sorted(now.photos) == [one, two]
+    assert r.documents(Checklist, "c:").count(weft.where("photos").contains(two)) == 1
+
+
+def test_an_emptied_optional_stays_empty(r, other):
+    now = merged(r, other, Checklist(signed=Signature("Ada")), lambda one: setattr(one, "signed", None),
+                 lambda one: setattr(one.signed.best, "time", 5))
+    assert now.signed is None

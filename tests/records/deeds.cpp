@@ -182,6 +182,13 @@ void record_deeds::check_value(const std::string& path, const flat_order& merged
                (is_removed || (may_keep_remove && !base_.values.contains(path)))) {
         allowed.emplace_back();
     }
+    // A struct that empties the optional takes concurrent edits of it along.
+    const bool is_emptied = std::ranges::any_of(all, [](const member_deeds* one) {
+        return one->removed.contains("seal/by") || one->removed.contains("seal/role");
+    });
+    if (path.starts_with("seal/") && is_emptied && !merged.values.contains("seal/by") &&
+        !merged.values.contains("seal/role"))
+        allowed.emplace_back();
     auto found = lookup(merged.values, path);
     if (std::ranges::count(allowed, found) > 0) return;
     std::string wanted;

@@ -221,12 +221,17 @@ BOOST_AUTO_TEST_CASE(under_a_rule_a_form_replaces_no_whole_member_unseen) {
         BOOST_TEST((ruled.save_form(first, meanwhile, edited).error().code == errc::outdated));
 }
 
-BOOST_AUTO_TEST_CASE(a_fragment_of_an_emptied_optional_is_reported) {
+BOOST_AUTO_TEST_CASE(a_fragment_of_a_map_that_a_tool_has_removed_is_reported) {
     (void)concurrently<unmarked>({.verdict = verdict{"Ada", false}}, {},
                                  {"other", {}, verdict{"Ada", false}});
     BOOST_TEST(a.count("field.partly_removed") + b.count("field.partly_removed") == 0U);
-    (void)concurrently<unmarked>({.verdict = verdict{"Ada", false}}, {},
-                                 {.verdict = verdict{"Ada", false, "leaks"}});
+    must(a->map("s").put(unmarked{.verdict = verdict{"Ada", false}}));
+    sync();
+    later();
+    must(a->map("s").remove_field("verdict"));
+    must(b->map("s").map("verdict").put("comment", "leaks"));
+    sync();
+    run_ms(5'000);
     expect_reported("field.partly_removed", "'s' field 'verdict' was removed while 'b' edited it");
 }
 

@@ -4,14 +4,12 @@
 #include "json/text.hpp"
 #include "replica/api/area_move.hpp"
 #include "tests/records/members.hpp"
+#include "tests/records/seeds.hpp"
 #include "tests/sim/archiving_office.hpp"
 #include "tests/sim/cache_budgets.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
-
-#include <cstdlib>
-#include <numeric>
 
 namespace weft::records {
 namespace {
@@ -333,16 +331,6 @@ private:
         forms_; // by member and record
     int copies_ = 0;
 };
-
-// 1 to 50, unless WEFT_RECORD_SEEDS names one seed, or a range such as 1-2000.
-std::vector<std::uint64_t> record_seeds() {
-    const char* given = std::getenv("WEFT_RECORD_SEEDS");
-    std::string range = given == nullptr ? "1-50" : given;
-    std::uint64_t first = std::stoull(range);
-    std::vector<std::uint64_t> out(std::stoull(range.substr(range.find('-') + 1)) + 1 - first);
-    std::iota(out.begin(), out.end(), first);
-    return out;
-}
 
 BOOST_AUTO_TEST_SUITE(record_model)
 

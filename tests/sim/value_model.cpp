@@ -8,6 +8,7 @@ namespace weft::sim {
 bool value_model::done::undoes(const done& other) const {
     if (!has_seen(other)) return false;
     if (what == verb::remove) return field.empty() || field == other.field;
+    if (ends_moments && other.what == verb::expire) return true;
     if (what == verb::expire || other.what == verb::expire) return what == other.what;
     if (field != other.field) return false;
     return what == verb::set || (what == verb::take_out && number == other.number);
@@ -25,6 +26,7 @@ void value_model::add(dot first, hlc stamp, const version_vector& seen,
         }
         if (one.what == verb::set || one.what == verb::add || one.what == verb::put_in)
             fresh.carried_ms = moment_ms(has, one.key);
+        fresh.ends_moments = are_moments_beaten(has, one.key);
         all_.push_back(std::move(fresh));
     }
 }
@@ -67,6 +69,7 @@ bool value_model::is_there(const version_vector& has, const std::string& key) co
 std::optional<std::int64_t> value_model::moment_ms(const version_vector& has,
                                                    const std::string& key) const {
     std::optional<std::int64_t> out;
+    if (are_moments_beaten(has, key)) return out;
     for (const done* one : standing(has, key, "")) {
         if (one->what != verb::expire) continue;
         if (one->number == 0) return std::nullopt;
@@ -76,19 +79,50 @@ std::optional<std::int64_t> value_model::moment_ms(const version_vector& has,
 }
 
 // Each replica's newest write counts, until a remove or an expiry has seen it.
-std::optional<std::int64_t> value_model::carried_ms(const version_vector& has,
-                                                    const std::string& key) const {
+std::map<replica_id, const value_model::done*> value_model::carriers(const version_vector& has,
+                                                                     const std::string& key) const {
     auto is_known = [&](const done& one) { return one.key == key && has.covers(one.change); };
     std::map<replica_id, const done*> newest;
     for (const done& one : all_) {
         auto ends_it = [&](const done& other) {
             bool is_whole = other.what == verb::remove && other.field.empty();
-            return is_known(other) && (is_whole || other.what == verb::expire) &&
+            return is_known(other) &&
+                   (is_whole || other.what == verb::expire || other.ends_moments) &&
                    other.has_seen(one);
         };
         if (is_known(one) && one.carried_ms && std::ranges::none_of(all_, ends_it))
             newest[one.change.replica] = &one;
     }
+    return newest;
+}
+
+bool value_model::are_moments_beaten(const version_vector& has, const std::string& key) const {
+    const std::vector<const done*> all = standing(has, key, "");
+    const done* winner = nullptr;
+    for (const done* one : all) {
+        if (one->what == verb::set &&
+            (winner == nullptr ||
+             std::tie(winner->stamp, winner->change) < std::tie(one->stamp, one->change)))
+            winner = one;
+    }
+    bool has_moment = false;
+    for (const done* one : all) {
+        if (one->what != verb::expire) continue;
+        const done* value = one->index == 0 ? nullptr : &all_[one->index - 1];
+        if (value == winner || one->number == 0 || std::ranges::count(all, value) == 0 ||
+            value->what != verb::set || value->change != one->change)
+            return false;
+        has_moment = true;
+    }
+    if (!has_moment) return false;
+    const auto newest = carriers(has, key);
+    const auto carrier = newest.find(winner->change.replica);
+    return carrier == newest.end() || carrier->second->index < winner->index;
+}
+
+std::optional<std::int64_t> value_model::carried_ms(const version_vector& has,
+                                                    const std::string& key) const {
+    const auto newest = carriers(has, key);
     for (const done* one : standing(has, key, std::nullopt)) {
         auto carrier = newest.find(one->change.replica);
         if (carrier == newest.end() || carrier->second->index < one->index) return std::nullopt;

@@ -2,6 +2,7 @@
 #include "clock/hlc.hpp"
 #include "clock/version_vector.hpp"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -51,6 +52,7 @@ private:
         version_vector seen;
         std::vector<std::size_t> creations;          // that lived when it was done
         std::optional<std::int64_t> carried_ms = {}; // the moment that a write saw
+        bool ends_moments = false;                   // it has found them beaten
 
         [[nodiscard]] bool has_seen(const done& other) const {
             return change == other.change ? other.index < index : seen.covers(other.change);
@@ -63,6 +65,12 @@ private:
                                                     const std::optional<std::string>& field) const;
     [[nodiscard]] std::optional<std::int64_t> carried_ms(const version_vector& has,
                                                          const std::string& key) const;
+
+    // Whether each moment came with a value, and all of those have lost to one without a moment.
+    [[nodiscard]] bool are_moments_beaten(const version_vector& has, const std::string& key) const;
+    // By replica: its newest write that carries a moment.
+    [[nodiscard]] std::map<replica_id, const done*> carriers(const version_vector& has,
+                                                             const std::string& key) const;
 
     std::vector<done> all_;
 };

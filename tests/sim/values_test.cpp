@@ -79,6 +79,32 @@ BOOST_AUTO_TEST_CASE(worlds_agree_with_the_model) {
 
 // ---- numbers
 
+BOOST_FIXTURE_TEST_CASE(an_expiry_goes_with_the_value_that_it_was_set_with, three) {
+    auto set_briefly = [](host& at, const char* key) {
+        BOOST_REQUIRE(at->transact([&](transaction& t) {
+            (void)t.lww_register(key).set("trial");
+            (void)t.lww_register(key).expire_after(5s);
+        }));
+    };
+    cut_off(a);
+    for (const char* key : {"plan", "written"}) set_briefly(a, key);
+    BOOST_REQUIRE(b->lww_register("lock").set("old"));
+    run_ms(10);
+    for (const char* key : {"plan", "written"}) BOOST_REQUIRE(b->lww_register(key).set("paid"));
+    set_briefly(a, "lock");
+    heal();
+    BOOST_REQUIRE(c->lww_register("written").set("paid"));
+    run_ms(10'000);
+    BOOST_REQUIRE(a.stop());
+    start(a);
+    for (host* one : {&a, &b, &c}) {
+        for (const char* key : {"plan", "written"})
+            BOOST_TEST(((*one)->lww_register(key).read().value() == value("paid")), key);
+        BOOST_TEST(!(*one)->lww_register("lock").exists().value());
+    }
+    expect_sound();
+}
+
 BOOST_FIXTURE_TEST_CASE(a_write_replaces_the_increments_that_it_has_seen, three) {
     BOOST_REQUIRE(a->lww_register("k").set(5));
     BOOST_REQUIRE(a->lww_register("k").increment());

@@ -15,6 +15,7 @@
 #include "replica/state/device_text.cpp"
 #include "replica/state/digest_ranges.cpp"
 #include "replica/state/dropped_writes.cpp"
+#include "replica/state/withdrawn_maps.cpp"
 #include "replica/state/expiry_index.cpp"
 #include "replica/state/field_index.cpp"
 #include "replica/state/field_value.cpp"

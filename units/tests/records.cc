@@ -1,6 +1,7 @@
 #include "tests/records/blocking_test.cpp"
 #include "tests/records/deeds.cpp"
 #include "tests/records/forms_test.cpp"
+#include "tests/records/intent_test.cpp"
 #include "tests/records/members.cpp"
 #include "tests/records/merges_test.cpp"
 #include "tests/records/model_test.cpp"

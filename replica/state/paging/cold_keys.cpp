@@ -430,8 +430,9 @@ std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_stor
                                                     const expiry_store& moments, packed_key given) {
     given.moment_ms = moments.moment_ms();
     // The index of expiries takes note of the first moment and of the first carried one. It also watches keys
-    // that are hidden, or have only carried moments.
+    // that are hidden, or whose moments follow their objects.
     if (!moments.empty() && (!of.may_hold_expiries() || moments.is_only_carried() ||
+                             outlives(objects, given.key, moments) ||
                              (moments.has_carried() && !of.expiries_.had_carried()) ||
                              given.moment_ms <= of.expiries_.hidden_upto_ms()))
         return std::nullopt;

@@ -62,6 +62,8 @@ residence residence_of(const keyspace& in, std::string_view key, const key_windo
         out.marks = mark_hidden;
     }
     find_residence(entries.at, entries.end, out);
+    if ((out.marks & mark_siblings) != 0 && in.expiries().has_beaten_moment(in.resident(), key))
+        out.stays = stay_reason::expired;
     return out;
 }
 
