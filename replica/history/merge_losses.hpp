@@ -16,7 +16,8 @@
 namespace weft {
 
 // Tells people what concurrent changes of a record have lost without a conflict: the edit of a removed
-// element or of an emptied optional struct, the other fields of a nested map that was removed and edited, and a file in an overwritten array.
+// element or of an emptied optional struct, the other fields of a nested map that was removed and edited, and
+// a file in an overwritten array.
 class merge_losses {
 public:
     merge_losses(const conflict_index& rules, step_context& step) : rules_(rules), step_(step) {}

@@ -87,7 +87,7 @@ public:
     [[nodiscard]] bool had_carried() const { return had_carried_; }
     // Whether some key has its moment as a timer.
     [[nodiscard]] bool has_timers() const { return timers_ > 0; }
-    // Whether some key is hidden, or has moments that follow its objects. Each write to such a key needs `change`.
+    // Whether some key is hidden, or has moments that follow its objects. A write there needs `change`.
     [[nodiscard]] bool watches_any() const { return hidden_keys_ > 0 || following_ > 0; }
     // Whether some key has expired, and is not removed yet.
     [[nodiscard]] bool hides_any() const { return hidden_keys_ + packed_.keys.size() > 0; }

@@ -1,17 +1,17 @@
 #include "replica/structs/member_tree.hpp"
 
-#include "base/limits.hpp"
 #include "base/shell_word.hpp"
 #include "crdt/json_array.hpp"
-#include "crdt/sequence/list_edits.hpp"
 #include "replica/api/sequence_handles.hpp"
 #include "replica/state/attachment_table.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/type_rules.hpp"
 #include "replica/state/withdrawn_maps.hpp"
+#include "replica/structs/emptied_optionals.hpp"
 #include "replica/structs/merging.hpp"
 #include "replica/structs/packed_members.hpp"
 #include "replica/structs/plain_content.hpp"
+#include "replica/structs/planned_elements.hpp"
 #include "replica/structs/record_shape.hpp"
 #include "replica/structs/stored_content.hpp"
 #include "replica/structs/stored_part.hpp"
@@ -44,30 +44,6 @@ member_tree emptied(const member_tree& of) {
 
 bool is_retyped(const member_tree& of) {
     return std::ranges::any_of(of.former, [](const auto* one) { return one->read != nullptr; });
-}
-
-// Adds the paths of the stored fields that each writer of this struct writes, also an older one.
-void find_required(const stored_fields& map, const member_tree& of,
-                   const std::vector<std::string>& above,
-                   std::vector<std::vector<std::string>>& out) {
-    using form = member_tree::form;
-    for (const member_tree& one :
-         std::span(of.parts).first(of.what == form::choice ? 1 : of.parts.size())) {
-        std::string_view name = one.name;
-        for (const former_field* former : one.former) {
-            if (!former->is_one_way() && map.find(former->name) != nullptr) name = former->name;
-        }
-        const auto* there = map.find(name);
-        if (there == nullptr || one.is_optional) continue;
-        std::vector<std::string> path = above;
-        path.emplace_back(name);
-        if (one.is_whole || one.what == form::value || one.what == form::list) {
-            out.push_back(std::move(path));
-        } else if (there->key.type().kind == type_kind::map && one.what != form::dictionary) {
-            find_required(map.below(name, &there->value),
-                          one.defaults != nullptr ? one.defaults(one) : one, path, out);
-        }
-    }
 }
 
 // Writes the fields of one map. After the first error it does nothing more.
@@ -242,42 +218,18 @@ private:
         for (const former_field* one : member.former) clear(one->name);
     }
 
-    // Empties an optional struct, and leaves the marks of replica/state/withdrawn_maps.hpp. A rule that keeps
-    // removes decides by itself between a removal and an edit.
+    // Empties an optional struct, unless that is withdrawn already.
     void withdraw(const member_tree& member) {
-        std::vector<std::vector<std::string>> required;
-        std::string_view name;
-        bool is_done = false;
-        read([&](const stored_fields& now) {
-            name = now.name_in_use(member.name, member.former);
-            const auto* there = now.find(name, {type_kind::map});
-            if (there == nullptr || there->key.type().kind != type_kind::map) return;
-            is_done = is_withdrawn(&there->value);
-            find_required(now.below(name, &there->value), member.defaults(member), {}, required);
-        });
-        if (is_done) return;
+        std::optional<std::vector<object_path>> marks;
+        keep(all_.read(
+            [&](const state_view& now) { marks = marks_for_emptying(now, path_, member); }));
+        if (!marks) return;
         write_absent(member);
-        for (const auto& names : required) {
-            object_path field = path_.child(name);
-            object_path mark = field.child(emptied_field);
-            for (const std::string& one : names) {
-                field = field.child(one);
-                mark = mark.child(one);
-            }
-            const object_path::parts parts(mark);
-            if (outcome_ && path_names(parts).size() <= limits::map_depth_max &&
-                !keeps_removes(field))
-                keep(all_.write(operation_at(parts, type_kind::lww_register, action::retract)));
+        for (const object_path& one : *marks) {
+            if (outcome_)
+                keep(all_.write(operation_at(object_path::parts(one), type_kind::lww_register,
+                                             action::retract)));
         }
-    }
-
-    bool keeps_removes(const object_path& field) {
-        bool out = false;
-        keep(all_.read([&](const state_view& now) {
-            const rule* by = now.conflicts.rules().find_how(object_path::parts(field), {});
-            out = by != nullptr && by->keeps_removes;
-        }));
-        return out;
     }
 
     void write_field(const member_tree* before, const member_tree& after) {
@@ -600,14 +552,6 @@ private:
         for (const value& one : old) apply(now.name, type, action::remove_element, one);
     }
 
-    // An element of the vector that is written.
-    struct planned_element {
-        item_id item = no_item;  // that shows it now
-        std::string object = {}; // its name; empty for a JSON value, and until a new one has a name
-        const member_tree* before = nullptr; // null for a new element
-        bool moves = true;                   // it needs a place in the list
-        bool lacks_key = false;              // in the stored map
-    };
     struct stored_list {
         std::vector<member_tree> elements; // without fragments
         std::vector<item_id> items;
@@ -700,8 +644,9 @@ private:
                 write_element(list, plan[at], after.parts[at], before == nullptr);
         }
         if (!outcome_) return;
-        keep(edit_object(all_, object_path::parts(list), {type_kind::list},
-                         [&](sequence_target& to) { return arrange(to, plan, std::move(known)); }));
+        keep(edit_object(
+            all_, object_path::parts(list), {type_kind::list},
+            [&](sequence_target& to) { return arrange_elements(to, plan, std::move(known)); }));
         for (std::size_t at = 0; at < plan.size(); ++at) {
             if (plan[at].before == nullptr) write_element(list, plan[at], after.parts[at], true);
         }
@@ -717,43 +662,6 @@ private:
         for (const member_tree& part : after.parts) {
             if (needs_key && is_required_key(part)) fields.write_field(nullptr, part);
         }
-    }
-
-    // Gives the elements their places, and the new ones their names. `leaving` are the items that the writer
-    // knew: those that do not stay where they are lose their places.
-    static result<void> arrange(sequence_target& to, std::vector<planned_element>& plan,
-                                std::set<item_id> leaving) {
-        std::map<item_id, std::uint32_t> position_of;
-        to.content().for_each(0, [&](item_id item, std::string_view, const value*) {
-            position_of.emplace(item, position_of.size());
-            return true;
-        });
-        rearrangement how;
-        std::vector<std::tuple<planned_element*, std::uint32_t, std::size_t>> inserted;
-        std::uint32_t next = 0; // the position behind the last element that stays
-        for (planned_element& one : plan) {
-            if (one.before != nullptr && one.item == no_item) continue; // somebody has deleted it
-            // A moved element that has become empty is not shown any more.
-            if (auto there = position_of.find(one.item); !one.moves && there != position_of.end()) {
-                next = there->second + 1;
-                leaving.erase(one.item);
-                continue;
-            }
-            std::vector<value>& row = how.inserted[next];
-            inserted.emplace_back(&one, next, row.size());
-            static const value unnamed = unnamed_object(static_cast<std::uint8_t>(type_kind::map));
-            row.push_back(one.object.empty() ? unnamed : value::of_object(one.object));
-        }
-        for (item_id item : leaving) {
-            if (auto there = position_of.find(item); there != position_of.end())
-                how.erased.push_back(there->second);
-        }
-        std::ranges::sort(how.erased);
-        auto done = how.inserted.empty() ? to.create() : result<void>();
-        if (done) done = rearrange(to, how);
-        for (auto [one, position, index] : inserted)
-            one->object = how.inserted[position][index].as_object().value_or("");
-        return done;
     }
 
     store_access& all_;

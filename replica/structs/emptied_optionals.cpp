@@ -1,0 +1,57 @@
+#include "replica/structs/emptied_optionals.hpp"
+
+#include "base/limits.hpp"
+#include "replica/state/withdrawn_maps.hpp"
+
+#include <span>
+
+namespace weft {
+namespace {
+
+// Adds a mark for each stored field that every writer of this struct writes, also an older one.
+void add_marks(const stored_fields& map, const member_tree& of, const rules& all,
+               const object_path& fields, const object_path& marks, std::vector<object_path>& out) {
+    using form = member_tree::form;
+    for (const member_tree& one :
+         std::span(of.parts).first(of.what == form::choice ? 1 : of.parts.size())) {
+        std::string_view name = one.name;
+        for (const former_field* former : one.former) {
+            if (!former->is_one_way() && map.find(former->name) != nullptr) name = former->name;
+        }
+        const auto* there = map.find(name);
+        if (there == nullptr || one.is_optional) continue;
+        const object_path field = fields.child(name);
+        const object_path::parts parts(field);
+        const std::span<const std::string_view> path = parts;
+        if (one.is_whole || one.what == form::value || one.what == form::list) {
+            const rule* by = all.find_how(path, {});
+            if (path.size() < limits::map_depth_max && (by == nullptr || !by->keeps_removes))
+                out.push_back(marks.child(name));
+        } else if (there->key.type().kind == type_kind::map && one.what != form::dictionary) {
+            add_marks(map.below(name, &there->value),
+                      one.defaults != nullptr ? one.defaults(one) : one, all, field,
+                      marks.child(name), out);
+        }
+    }
+}
+
+} // namespace
+
+std::optional<std::vector<object_path>>
+marks_for_emptying(const state_view& now, const object_path& above, const member_tree& member) {
+    const object_path::parts parts(above);
+    std::optional<unreadable_object> failure;
+    const stored_fields around(now.objects.find(parts, {type_kind::map}), parts, &now.conflicts,
+                               failure);
+    const std::string_view name = around.name_in_use(member.name, member.former);
+    const auto* there = around.find(name, {type_kind::map});
+    std::vector<object_path> out;
+    if (there == nullptr || there->key.type().kind != type_kind::map) return out;
+    if (is_withdrawn(&there->value)) return std::nullopt;
+    const object_path map = above.child(name);
+    add_marks(around.below(name, &there->value), member.defaults(member), now.conflicts.rules(),
+              map, map.child(emptied_field), out);
+    return out;
+}
+
+} // namespace weft
