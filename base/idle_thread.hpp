@@ -16,7 +16,8 @@ public:
     // Blocks until the answer is there.
     void wait() const {
         announce_wait();
-        ended_.wait(0);
+        // ThreadSanitizer does not see the load that ends a wait inside the standard library.
+        while (!has_ended()) ended_.wait(0);
     }
     [[nodiscard]] bool has_ended() const { return ended_ != 0; }
 

@@ -2,6 +2,7 @@
 
 #include "json/values.hpp"
 #include "replica/api/untyped.hpp"
+#include "replica/state/object_content.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -47,10 +48,11 @@ json::value exact_json(json::value content) {
 
 // What readers see comes first, because an import keeps the first value: a rule's result, or else the
 // newest write.
-json::array all_written(const register_store<value>& writes, const std::optional<reading>& ruled) {
+json::array all_written(const register_store<value>& writes, std::span<const std::string_view> path,
+                        const std::optional<reading>& ruled) {
     json::array out;
     auto add = [&](const value& one) { out.push_back(exact_json(json_of(one))); };
-    const auto* newest = latest<value>(writes);
+    const auto* newest = shown_write(writes, path);
     std::vector<value> first;
     if (ruled) first = ruled->values;
     std::ranges::for_each(first, add);
@@ -196,7 +198,7 @@ bool describe(json::object& out, const map_store& around, const object& there, t
     }
     if (type.kind == type_kind::mv_register) {
         const auto& writes = there.as<register_store<value>>();
-        out["value"] = all_written(writes, conflicts.read(path, type, writes));
+        out["value"] = all_written(writes, path, conflicts.read(path, type, writes));
     } else {
         out["value"] = exact_json(std::move(*content));
     }

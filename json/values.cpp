@@ -4,6 +4,7 @@
 #include "base/limits.hpp"
 #include "crdt/score_order.hpp"
 #include "crdt/sequence/sequence_target.hpp"
+#include "replica/state/object_content.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -43,7 +44,7 @@ std::optional<json::value> json_of(const register_store<value>& writes, type_id 
     if (type.kind == type_kind::lww_register) {
         if (ruled && ruled->values.empty()) return std::nullopt;
         if (ruled && ruled->values.size() == 1) return json_of(ruled->values.front());
-        return json_of(latest<value>(writes)->payload.content);
+        return json_of(shown_write(writes, path)->payload.content);
     }
     if (ruled && ruled->values.empty()) return std::nullopt;
     json::array out;

@@ -218,6 +218,9 @@ void describe_revert(CLI::App& app, const chosen_command& chosen) {
     revert.add_flag("--skip", r.skip,
                     "leave out the objects that cannot go back, such as counters that only grow, "
                     "and name them");
+    revert.add_flag("--force", r.force,
+                    "go on although a member or device does not answer, or an undo seems to have "
+                    "done this already; counters and texts may then count twice");
     yes_option(revert, to.yes);
     revert
         .add_option("--archive", r.archive,

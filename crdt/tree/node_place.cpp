@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 namespace weft {
@@ -97,7 +98,7 @@ void append_parent(std::string& out, const std::string& parent) {
 
 } // namespace
 
-value encode_places(std::span<const node_place> places) {
+value encode_places(std::span<const node_place> places, bool is_quiet) {
     WEFT_CHECK(places.size() <= places_max);
     std::string out = "[";
     out.reserve(48 * places.size());
@@ -109,11 +110,34 @@ value encode_places(std::span<const node_place> places) {
             .append("\",")
             .append(std::to_string(one.rank));
     }
-    return out += ']';
+    return out += is_quiet ? "] " : "]";
 }
 
 std::vector<node_place> decode_places(const value& stored) {
     return place_reader(stored.as_text().value_or(stored.as_json().value_or(""))).read();
+}
+
+bool is_quiet_place(const value& stored) { return stored.as_text().value_or("").ends_with("] "); }
+
+const register_store<value>::entry* standing_place(const register_store<value>& writes) {
+    auto weight_of = [](const value& stored) {
+        const std::vector<node_place> places = decode_places(stored);
+        return std::pair(places.empty() ? 0 : places.front().rank, !is_quiet_place(stored));
+    };
+    std::pair<std::int64_t, bool> heaviest{0, false};
+    for (const auto& one : writes) {
+        if (is_present(one.payload.content))
+            heaviest = std::max(heaviest, weight_of(one.payload.content));
+    }
+    const register_store<value>::entry* out = nullptr;
+    for (const auto& one : writes) {
+        const value& content = one.payload.content;
+        if (!is_present(content) || (is_quiet_place(content) && weight_of(content) < heaviest))
+            continue;
+        if (out == nullptr || std::tie(out->payload.at, out->at) < std::tie(one.payload.at, one.at))
+            out = &one;
+    }
+    return out;
 }
 
 } // namespace weft

@@ -1,4 +1,5 @@
 #pragma once
+#include "crdt/register.hpp"
 #include "crdt/tree/child_position.hpp"
 #include "crdt/value.hpp"
 
@@ -36,9 +37,16 @@ struct node_place {
     bool operator==(const node_place&) const = default;
 };
 
-// The content of place_field: a string. `places` are at most places_max, the newest first.
-[[nodiscard]] value encode_places(std::span<const node_place> places);
+// The content of place_field: a string. `places` are at most places_max, the newest first. A quiet write
+// is one that settles or renumbers a node: its text ends with a blank.
+[[nodiscard]] value encode_places(std::span<const node_place> places, bool is_quiet = false);
 // Reads a string or a JSON array. Anything malformed has no places.
 [[nodiscard]] std::vector<node_place> decode_places(const value& stored);
+// Whether a quiet write has stored these places.
+[[nodiscard]] bool is_quiet_place(const value& stored);
+// Of the concurrent writes of place_field, the one that counts without a conflict rule. It is the last one,
+// except that a quiet write gives way to a higher rank, and to a person's write of the same rank.
+[[nodiscard]] const register_store<value>::entry*
+standing_place(const register_store<value>& writes);
 
 } // namespace weft

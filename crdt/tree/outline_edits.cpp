@@ -71,7 +71,7 @@ std::vector<place_write> plan_settling(const outline& tree) {
     std::vector<place_write> out;
     for (const std::string& id : tree.yielded()) {
         if (out.size() == limits::settled_nodes_max) break;
-        out.push_back({id, tree.places_of(id)});
+        out.push_back({id, tree.places_of(id), true});
     }
     return out;
 }

@@ -15,6 +15,7 @@ namespace weft {
 struct place_write {
     std::string id;
     std::vector<node_place> places;
+    bool is_quiet = false; // as in encode_places
 };
 
 // Stores where the yielded nodes stand. Every edit writes this first, because it may open their cycles, and

@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 
 class KeptPart(NamedTuple):
-    """A part of a step that an undo has left as it is. `why` is "changed", "removed", "expired" or "conflict"."""
+    """A part of a step that an undo has left. `why` is "changed", "removed", "expired", "conflict" or "reverted"."""
     path: tuple[str, ...]
     why: str
     text: str

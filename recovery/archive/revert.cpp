@@ -5,9 +5,11 @@
 #include "recovery/archive/attachment_return.hpp"
 #include "recovery/archive/concurrent_changes.hpp"
 #include "recovery/archive/delayed_steps.hpp"
+#include "recovery/archive/holder_wait.hpp"
 #include "recovery/archive/key_steps.hpp"
 #include "recovery/archive/local_moment.hpp"
 #include "recovery/archive/local_past.hpp"
+#include "recovery/archive/past_values.hpp"
 #include "recovery/archive/revert_deeds.hpp"
 #include "recovery/archive/revert_history.hpp"
 #include "recovery/archive/revert_keys.hpp"
@@ -15,11 +17,11 @@
 #include "recovery/archive/revert_planner.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revert_request.hpp"
+#include "recovery/archive/rival_undos.hpp"
 #include "recovery/archive/running_revert.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/history/undo_plan.hpp"
 #include "replica/member/engine_port.hpp"
-#include "replica/state/fork_notes.hpp"
 #include "replica/state/state_release.hpp"
 #include "replica/storage/block_store.hpp"
 
@@ -33,7 +35,6 @@ constexpr std::size_t compared_at_once = 1'000; // keys, in one task of the loop
 constexpr std::size_t steps_at_once = 200;      // in one change
 constexpr std::uint64_t operations_at_once = 2'000;
 constexpr std::size_t step_bytes_at_once = 64U << 10U;
-constexpr std::size_t log_read_bytes = 1U << 20U;
 constexpr std::int64_t pause_ms = 1;          // between two changes
 constexpr std::int64_t log_room_wait_ms = 10; // before looking for room in the log again
 
@@ -92,41 +93,19 @@ private:
         const std::string& self = engine.options().name;
         auto before = engine.with_state(
             [](locked_state& locked) { return read_revert_record(locked.objects()); });
-        bool was_removed = before && engine.member()->is_unlisted(before->member);
+        const std::string lost =
+            before && engine.member()->is_unlisted(before->member) ? before->member : "";
         return engine.with_state([&](locked_state& locked) -> result<void> {
             begun_ = locked.objects();
             record_.begun = locked.seen();
             record_.deleted = request_.deleted;
             record_.skips = request_.skip;
-            for (const std::string* name : {&request_.change, &request_.to.before}) {
-                auto named = parse_dot(*name);
-                if (!named || !was_used_twice(locked.objects(), *named)) continue;
-                return fail(errc::dot_reused,
-                            "two changes may have had the id " + *name +
-                                ", on the two sides of a fork: name keys and a time instead");
-            }
-            if (auto since = parse_vector(request_.since)) {
-                if (!locked.seen().covers(*since))
-                    return fail(errc::invalid_argument,
-                                "'since' has changes that are not here yet");
-                if (*since != locked.seen()) record_.since = std::move(*since);
-            } else if (!request_.since.empty()) {
-                return fail(errc::invalid_argument,
-                            "'since' must be a version vector, not '" + request_.since + "'");
-            }
+            if (auto named = check_named_changes(request_, locked); !named) return named;
+            if (auto since = parse_vector(request_.since); since && *since != locked.seen())
+                record_.since = std::move(*since);
             if (request_.dry_run) return {};
-            if (!is_alone_) {
-                return fail(errc::locked, "another revert is under way here");
-            }
-            auto other = read_revert_record(locked.objects());
-            bool is_gone = other && was_removed && other->member == before->member;
-            if (other && other->member != self && !is_gone) {
-                return fail(
-                    errc::locked,
-                    "a revert by '" + other->member +
-                        "' is under way. It ends by itself, also when that member starts again; "
-                        "if it is lost, 'weft revert --forget' lets others begin");
-            }
+            if (!is_alone_) return fail(errc::locked, "another revert is under way here");
+            if (auto free = check_no_other_revert(locked, lost); !free) return free;
             record_.member = self;
             record_.keys = request_.keys;
             record_.prefixes = request_.prefixes;
@@ -189,7 +168,7 @@ private:
             (this->*take)((*built)->take_image().objects);
         };
         past_ = std::make_shared<local_past>(engine_.lock(), *worker_, upto, to_.marks.empty(),
-                                             filter());
+                                             with_rules());
         past_->build(found);
     }
 
@@ -211,7 +190,7 @@ private:
         if (!store) return finish(fail(store.error()));
         auto found = std::make_shared<result<archived_past>>();
         auto build = [from = *store, found, to = request_.to, known, now = engine->wall_ms(),
-                      wanted = filter(), area = engine->area(), here = record_.begun,
+                      wanted = with_rules(), area = engine->area(), here = record_.begun,
                       is_undone = !request_.change.empty(), pages = paging_of(engine->options())] {
             *found = read_past(*from, area, to, known, now, wanted, pages);
             if (*found && is_undone && (*found)->when.change)
@@ -236,6 +215,10 @@ private:
     }
 
     [[nodiscard]] key_filter filter() const { return keys_to_revert(request_, to_.change); }
+    [[nodiscard]] key_filter with_rules() const {
+        return
+            [wanted = filter()](std::string_view key) { return key == rules_key || wanted(key); };
+    }
 
     // ---- what differs
 
@@ -243,14 +226,11 @@ private:
         then_ = std::move(objects);
         if (!resumes_ && record_.since.empty()) return read_earlier_reverts();
         // The state in which it began says what was written since.
-        build(begun_at(), &revert_job::take_begun);
+        build(record_.begun_at(), &revert_job::take_begun);
     }
     void take_begun(keyspace objects) {
         begun_ = std::move(objects);
         read_earlier_reverts();
-    }
-    [[nodiscard]] const version_vector& begun_at() const {
-        return record_.since.empty() ? record_.begun : record_.since;
     }
 
     // What an earlier revert brought back must not count twice. The log says what that was, and the archive
@@ -295,6 +275,7 @@ private:
         auto engine = engine_.lock();
         rules_ = engine->conflict_rules();
         wanted_ = filter();
+        past_values_ = reader_of_past(*engine, to_, then_);
         attachments_ = std::make_shared<attachment_return>(engine, *worker_, report_);
         compare_some("");
     }
@@ -313,8 +294,7 @@ private:
         }
         obstacles_.note_impossible(out.impossible);
         if (keys.size() < compared_at_once) return compared();
-        soon(
-            [this, next = keys.back() + '\0'] { compare_some(next); }); // the next key there can be
+        soon([this, next = keys.back() + '\0'] { compare_some(next); }); // the next possible key
     }
 
     void compare_key(const std::string& key, undo_plan& out) {
@@ -357,7 +337,7 @@ private:
             report_.list.push_back({.key = key, .what = what});
     }
     void note_counted(const std::string& key) {
-        if (counted_key_.empty()) counted_key_ = key;
+        counted_.insert(counted_.end(), key);
         if (!earlier_.is_complete && (undoes() || is_there(begun_, key)))
             obstacles_.note_doubted(key);
     }
@@ -376,6 +356,42 @@ private:
         if (!possible) return finish(fail(possible.error()));
 
         if (request_.dry_run) return find_writers();
+        if (counted_.empty() || resumes_ || request_.force) return begin_writing();
+        find_rivals(&revert_job::wait_for_others);
+    }
+
+    // ---- steps that add up: nobody else may make them, too
+
+    void find_rivals(void (revert_job::*then)()) {
+        rivals_.emplace(counted_, record_);
+        read_log(&revert_job::note_rival, then);
+    }
+    void note_rival(const std::string& member, replica_id origin, const change_view& change) {
+        rivals_->note(member, origin, change);
+    }
+    void wait_for_others() {
+        auto then = [weak = weak_from_this()](const result<void>& heard) {
+            const auto self = weak.lock();
+            if (!self || !self->done_) return;
+            if (!heard) return self->finish(fail(heard.error()));
+            self->find_rivals(&revert_job::check_rivals);
+        };
+        wait_for_holders(engine_.lock(), rivals_->devices(), last_change_.value().first, then);
+    }
+    void check_rivals() {
+        auto alone = engine_.lock()->with_state([&](locked_state& locked) {
+            return check_only_revert(locked, record_, rules_.rules());
+        });
+        if (alone)
+            alone = rivals_->check([this](const std::string& key, undo_plan& out) {
+                const read_scope then_pins(then_);
+                const read_scope begun_pins(begun_);
+                plan_key(key, begun_, out);
+            });
+        alone ? begin_writing() : finish(fail(alone.error()));
+    }
+
+    void begin_writing() {
         report_.operations = 0;
         next_ = resumes_ ? keys_.upper_bound(record_.done) : keys_.begin();
         auto engine = engine_.lock();
@@ -390,8 +406,9 @@ private:
     }
 
     void plan_key(const std::string& key, const keyspace& now, undo_plan& out) const {
-        const revert_planner planner{then_,  begun_,      begun_at(), earlier_.history,
-                                     rules_, started_ms_, undoes(),   record_.deleted};
+        const revert_planner planner{
+            then_,        begun_,      record_.begun_at(), earlier_.history, rules_,
+            past_values_, started_ms_, undoes(),           record_.deleted};
         planner.plan(key, now, out);
     }
 
@@ -400,7 +417,7 @@ private:
     void find_writers() {
         auto engine = engine_.lock();
         report_.to = to_string(to_.upto);
-        report_.since = to_string(begun_at());
+        report_.since = to_string(record_.begun_at());
         read_log(&revert_job::note_deeds, &revert_job::finish_plan);
     }
     void finish_plan() {
@@ -419,26 +436,13 @@ private:
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         if (at >= engine->log().end()) return (this->*then)();
-        auto runs = engine->log().read(at, log_read_bytes);
-        if (!runs) return finish(fail(runs.error()));
-        for (const shared_bytes& run : *runs) {
-            at = next(at);
-            auto header = read_run_header(run.view);
-            if (!header || header->end - 1 <= to_.upto.at(header->origin)) continue;
-            auto decoded = decode_run(*header, run.view);
-            if (!decoded) return finish(fail(decoded.error()));
-            std::string member = engine->member_of(header->origin);
-            for (change_view& change : (*decoded)->changes) {
-                if (is_device_name(member)) change.stamp = arrivals_.of_run_before(at, *engine);
-                if (change.end - 1 > to_.upto.at(header->origin))
-                    (this->*take)(member, header->origin, change);
-            }
-        }
-        soon([this, at, take, then] { read_some(at, take, then); });
+        const auto reached =
+            read_logged_changes(*engine, at, to_.upto, arrivals_, std::bind_front(take, this));
+        if (!reached) return finish(fail(reached.error()));
+        soon([this, at = *reached, take, then] { read_some(at, take, then); });
     }
 
     void note_deeds(const std::string& member, replica_id origin, const change_view& change) {
-
         deeds_.note(member, origin, change,
                     [this](std::string_view key) { return keys_.find(key) != keys_.end(); });
         note_writer(report_.list, member, origin, change);
@@ -486,8 +490,9 @@ private:
         if (record_.to.empty()) {
             record_.to = to_.upto;
             auto written = write_revert_record(locked, record_);
-            if (written && !counted_key_.empty())
-                written = write_counting_revert(locked, counted_key_);
+            if (written && !counted_.empty())
+                written = write_counting_revert(locked, *counted_.begin());
+            if (written && !record_.deleted) written = write_revert_window(locked, record_);
             if (!written) return written;
         }
         std::size_t written = 0;
@@ -498,7 +503,6 @@ private:
                locked.change_operations() < operations_at_once && !locked.is_full()) {
             if (steps_.is_done()) {
                 steps_ = {};
-
                 completed_ = record_.done;
                 if (next_ == keys_.end()) break;
                 record_.done = *next_++;
@@ -514,7 +518,9 @@ private:
             }
             std::span<const back_step> some = steps_.take();
             for (const back_step& step : some) {
-                if (auto done = unless_skipped(step, apply(locked, step)); !done) return done;
+                const std::vector<std::string_view> path = path_views(step.path);
+                auto done = locked.apply(step.at(path, locked.objects(), locked.self()));
+                if (done = unless_skipped(step, done); !done) return done;
                 ++written;
                 bytes += step.argument.content_bytes();
             }
@@ -538,11 +544,6 @@ private:
         obstacles_.leave_out(step, done.error());
         has_left_out_ = true;
         return {};
-    }
-
-    static result<void> apply(locked_state& locked, const back_step& step) {
-        std::vector<std::string_view> path(step.path.begin(), step.path.end());
-        return locked.apply(step.at(path, locked.objects(), locked.self()));
     }
 
     void clean_up() {
@@ -627,10 +628,12 @@ private:
     deed_list deeds_; // that led to it
     arrival_times arrivals_;
     earlier_reverts earlier_;
-    std::string counted_key_; // the first one whose steps add up
+    std::set<std::string, std::less<>> counted_; // the keys whose steps add up
+    std::optional<rival_undos> rivals_;
     revert_obstacles obstacles_;
 
     key_filter wanted_;
+    past_reader past_values_;
     conflict_index rules_; // with what a reader sees
 
     bool resumes_ = false;

@@ -37,6 +37,9 @@ struct revert_request {
     // Objects that cannot go back stay as they are, and the report names them. Without this, the revert is
     // refused.
     bool skip = false;
+    // Increments and insertions count twice if a revert and an undo, or two reverts, both make them. So a
+    // revert with such steps first hears from all who could make them. This goes on without them.
+    bool force = false;
 };
 
 // A key that was different at the moment, and the members that changed it since, according to the log.
@@ -102,10 +105,12 @@ struct revert_report {
 };
 
 // Writes new changes that make keys look as they did at a moment. Writers go on meanwhile, and what they
-// write stays. A conflict comes back as the value that readers saw. Only one revert runs at a time in a
-// cluster. An interrupted revert goes on when its replica starts again.
+// write stays. A decided conflict comes back as the value that readers saw. Only one revert runs at a time
+// in a cluster. An interrupted revert goes on when its replica starts again.
 //
-//   wrong_type   nothing was written: names bounded counters and types that only grow, which cannot go back
+//   wrong_type   nothing was written: names what cannot go back, such as bounded counters
+//   unreachable  nothing was written: names the members and devices that have not answered. See `force`
+//   outdated     nothing was written: an undo or another revert seems to have done this already
 //   not_found    the moment cannot be reached     locked   another one is in progress
 [[nodiscard]] result<revert_report> revert(replica& node, const revert_request& request);
 // The same without waiting. `done` is called once, on the loop, unless the replica closes first.

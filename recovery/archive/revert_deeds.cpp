@@ -59,6 +59,27 @@ void note_writer(std::vector<reverted_key>& keys, const std::string& member, rep
     }
 }
 
+result<log_index> read_logged_changes(
+    engine_port& engine, log_index at, const version_vector& after, arrival_times& arrivals,
+    const std::function<void(const std::string& member, replica_id, const change_view&)>& take) {
+    constexpr std::size_t log_read_bytes = 1U << 20U;
+    auto runs = engine.log().read(at, log_read_bytes);
+    if (!runs) return fail(runs.error());
+    for (const shared_bytes& run : *runs) {
+        at = next(at);
+        auto header = read_run_header(run.view);
+        if (!header || header->end - 1 <= after.at(header->origin)) continue;
+        auto decoded = decode_run(*header, run.view);
+        if (!decoded) return fail(decoded.error());
+        const std::string member = engine.member_of(header->origin);
+        for (change_view& change : (*decoded)->changes) {
+            if (is_device_name(member)) change.stamp = arrivals.of_run_before(at, engine);
+            if (change.end - 1 > after.at(header->origin)) take(member, header->origin, change);
+        }
+    }
+    return at;
+}
+
 hlc arrival_times::of_run_before(log_index end, engine_port& engine) {
     if (from_ < end && end <= until_) return had_;
     std::vector<time_mark> marked = engine.marks().read(end, 1).value_or(std::vector<time_mark>());

@@ -42,4 +42,10 @@ private:
     hlc had_;
 };
 
+// Gives `take` those changes of some runs of the log, from `at` on, that `after` lacks. It returns where the
+// next call goes on.
+[[nodiscard]] result<log_index> read_logged_changes(
+    engine_port& engine, log_index at, const version_vector& after, arrival_times& arrivals,
+    const std::function<void(const std::string& member, replica_id, const change_view&)>& take);
+
 } // namespace weft

@@ -40,10 +40,11 @@ result<void> revert_obstacles::refuse_impossible() const {
         names += (i == 0 ? "" : ", ") + impossible_[i];
     if (impossible_.size() > shown)
         names += " and " + std::to_string(impossible_.size() - shown) + " more";
-    return fail(errc::wrong_type,
-                "nothing was written: bounded counters, and sets and counters that only grow, "
-                "cannot go back: " +
-                    names + "; --skip leaves them out, or revert other keys or prefixes");
+    return fail(errc::wrong_type, "nothing was written: bounded counters, sets and counters that "
+                                  "only grow, and undecided conflicts "
+                                  "cannot go back: " +
+                                      names +
+                                      "; --skip leaves them out, or revert other keys or prefixes");
 }
 
 bool revert_obstacles::is_of_one_object(const error& why) {

@@ -32,7 +32,7 @@ void revert_planner::plan(const std::string& key, const keyspace& now, undo_plan
         if (undoes && earlier.came_back(key, type)) continue;
         make_undo_plan({key}, type,
                        {find(then), at_begin, find(now), &then.root_of(key), &now.root_of(key)},
-                       begun_at, rules, out, only_deleted);
+                       begun_at, rules, out, only_deleted, past);
     }
     bool moved = then.moment_of(key) != begun.moment_of(key) && !only_deleted;
     if (!is_anew && (moved || out.steps.size() > first))

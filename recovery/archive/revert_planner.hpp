@@ -11,6 +11,7 @@ struct revert_planner {
     const version_vector& begun_at;
     const revert_history& earlier;
     const conflict_index& rules;
+    const past_reader& past;
     std::int64_t started_ms;
     bool undoes; // one change
     bool only_deleted;

@@ -3,11 +3,8 @@
 #include "base/reserved_key.hpp"
 #include "recovery/archive/revert.hpp"
 #include "replica/api/replica.hpp"
-#include "replica/history/undo_plan.hpp"
 #include "replica/member/engine_port.hpp"
 #include "replica/state/vector_codec.hpp"
-
-#include <array>
 
 namespace weft {
 namespace {
@@ -15,53 +12,7 @@ namespace {
 constexpr std::string_view record_field = revert_fields[0];
 constexpr std::string_view progress_field = revert_fields[1];
 
-std::vector<std::string> decode_texts(byte_reader& in) {
-    std::vector<std::string> out;
-    for (std::size_t left = in.count(1); left > 0 && in.good(); --left)
-        out.emplace_back(in.text(limits::key_bytes_max));
-    return out;
-}
-
-std::optional<bytes> find_bytes(const keyspace& state, std::string_view field) {
-    std::array<std::string_view, 2> path{archive_key, field};
-    const object* there = state.find(path, {type_kind::lww_register});
-    if (there == nullptr) return std::nullopt;
-    const auto* newest = latest(there->as<register_store<value>>());
-    auto content = newest == nullptr ? std::nullopt : newest->payload.content.as_binary();
-    if (!content) return std::nullopt;
-    return bytes(content->begin(), content->end());
-}
-
 } // namespace
-
-std::optional<revert_record> decode_revert_record(byte_view content) {
-    byte_reader in(content);
-    revert_record out;
-    out.member = in.text(limits::name_bytes_max);
-    out.to = decode_vector(in);
-    out.begun = decode_vector(in);
-    out.all = in.u8() != 0;
-    out.keys = decode_texts(in);
-    out.prefixes = decode_texts(in);
-    if (in.good() && !in.at_end()) {
-        out.deleted = in.u8() != 0;
-        out.since = decode_vector(in);
-        out.to = decode_vector(in);
-        out.undone.replica = replica_id{in.u64()};
-        out.undone.counter = in.varint();
-        out.skips = in.good() && !in.at_end() && in.u8() != 0;
-    }
-    if (!in.good()) return std::nullopt;
-    return out;
-}
-
-std::optional<revert_record> read_revert_record(const keyspace& state) {
-    auto content = find_bytes(state, record_field);
-    auto out = content ? decode_revert_record(*content) : std::nullopt;
-    if (!out) return out;
-    if (auto done = find_bytes(state, progress_field)) out->done = as_text(*done);
-    return out;
-}
 
 result<void> write_revert_record(locked_state& locked, const revert_record& what) {
     byte_writer out;
@@ -93,6 +44,11 @@ result<void> write_counting_revert(locked_state& locked, const std::string& key)
     std::optional<value> note;
     if (!key.empty()) note = value("of '" + key + "' at '" + locked.member_name() + "'");
     return locked.write_reserved(archive_key, counting_revert_field, note);
+}
+
+result<void> write_revert_window(locked_state& locked, const revert_record& of) {
+    return locked.write_reserved(archive_key, revert_windows::field,
+                                 revert_windows(locked.objects()).with(of));
 }
 
 result<void> remove_revert_record(locked_state& locked) {
@@ -134,6 +90,29 @@ result<void> check_may_go_on(const locked_state& locked, const revert_record& ow
         return fail(errc::outdated,
                     "the conflict rules changed during the revert, so run it again");
     return {};
+}
+
+result<void> check_only_revert(const locked_state& locked, const revert_record& own,
+                               const rules& planned_by) {
+    if (auto may = check_may_go_on(locked, own, planned_by); !may) return may;
+    // The revert of one change has read the log up to its own beginning.
+    if (!has_counting_revert_beyond(locked.objects(),
+                                    own.undone.counter != 0 ? own.begun : own.begun_at()))
+        return {};
+    return fail(
+        errc::outdated,
+        "nothing was written: another revert has run meanwhile, and what both bring back would "
+        "count twice. Look at the data, and run this one again if it is still needed");
+}
+
+result<void> check_no_other_revert(const locked_state& locked, const std::string& removed_member) {
+    const auto other = read_revert_record(locked.objects());
+    if (!other || other->member == locked.member_name() || other->member == removed_member)
+        return {};
+    return fail(errc::locked,
+                "a revert by '" + other->member +
+                    "' is under way. It ends by itself, also when that member starts again; "
+                    "if it is lost, 'weft revert --forget' lets others begin");
 }
 
 } // namespace weft

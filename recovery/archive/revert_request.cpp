@@ -1,6 +1,7 @@
 #include "recovery/archive/revert_request.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/state/fork_notes.hpp"
 
 #include <set>
 
@@ -25,6 +26,24 @@ result<void> check_request(const revert_request& r) {
         return fail(errc::invalid_argument,
                     "the moment to go back to is missing: give a time, an age (90s, 30m, 2h, 7d), "
                     "a backup, a version vector, or before which change");
+    return {};
+}
+
+result<void> check_named_changes(const revert_request& r, const locked_state& locked) {
+    for (const std::string* name : {&r.change, &r.to.before}) {
+        auto named = parse_dot(*name);
+        if (!named || !was_used_twice(locked.objects(), *named)) continue;
+        return fail(errc::dot_reused,
+                    "two changes may have had the id " + *name +
+                        ", on the two sides of a fork: name keys and a time instead");
+    }
+    if (r.since.empty()) return {};
+    const auto since = parse_vector(r.since);
+    if (!since)
+        return fail(errc::invalid_argument,
+                    "'since' must be a version vector, not '" + r.since + "'");
+    if (!locked.seen().covers(*since))
+        return fail(errc::invalid_argument, "'since' has changes that are not here yet");
     return {};
 }
 

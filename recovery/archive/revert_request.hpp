@@ -1,5 +1,6 @@
 #pragma once
 #include "recovery/archive/revert.hpp"
+#include "replica/member/engine_port.hpp"
 
 namespace weft {
 
@@ -9,5 +10,7 @@ namespace weft {
 // Selects the keys of a request. If it undoes one change, `change` is that one.
 [[nodiscard]] key_filter keys_to_revert(const revert_request& r,
                                         const std::shared_ptr<const named_change>& change);
+// An error if the request names changes that this state cannot tell.
+[[nodiscard]] result<void> check_named_changes(const revert_request& r, const locked_state& locked);
 
 } // namespace weft

@@ -183,7 +183,7 @@ result<void> history::apply_own(const operation& op) {
     own_.note_key(at, found);
     if (found.dropped) [[unlikely]]
         note_own_remove(op.path.front());
-    note_for_followers(op, found);
+    note_for_followers(op, at, found);
     arbiter_.note(state_, op, at, own_.so_far().stamp, found);
     return {};
 }
@@ -200,7 +200,7 @@ void history::apply_pending(bool at_end) {
         [this](const operation& op, dot at, hlc stamp, contested where) {
             if (is_reserved(op.path.front())) [[unlikely]]
                 reserved_.note(op);
-            note_for_followers(op, where);
+            note_for_followers(op, at, where);
             own_.note_key(at, where);
             arbiter_.note(state_, op, at, stamp, where);
         },
@@ -240,6 +240,7 @@ open_change::made history::end_part(joint_part of) {
 void history::roll_back_change() {
     if (options_.blocks && options_.blocks->folder()->has_failed()) return;
     if (followers& all = subscribers_.following(); !all.empty()) all.note_roll_back(own_.undo());
+    subscribers_.following().watched().roll_back(own_.so_far().first.counter + 1);
     if (!run_replica_task([this] { own_.roll_back(state_); })) return;
     if (!own_.has_pending()) readers_.clear_pending();
     readers_.open();
@@ -391,8 +392,12 @@ bool history::apply_decoded(decoded_run& whole, const shared_bytes& run, bool re
 
 // A rule may show or hide the whole map when any of its fields changes. A write of one field also
 // shows all others again if its key was hidden, as after a move to another area.
-void history::note_for_followers(const operation& op, const contested& where) {
+void history::note_for_followers(const operation& op, dot at, const contested& where,
+                                 const version_vector* seen) {
     followers& all = subscribers_.following();
+    if (!all.watched().empty()) [[unlikely]]
+        all.watched().note(state_, op, (seen == nullptr ? at.counter : seen->at(ids_.id())) + 1,
+                           seen == nullptr);
     if (all.empty()) return;
     all.note(op, where.came_or_went || where.object || where.flipped ||
                      arbiter_.conflicts().may_hide());
@@ -433,7 +438,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             if (notified && where.key_came_or_went()) notified->note_key(entry, where.came);
             if (notified && (where.in_list || where.object)) notified->note_list(entry);
             entry += op.moment > 0 ? 2 : 1;
-            note_for_followers(op, where);
+            note_for_followers(op, at, where, &seen);
             arbiter_.note(state_, op, at, change.stamp, where);
             if (op.what == action::resolve && !replaying) report_clash(op, change, at.replica);
             if (where.dropped) [[unlikely]]

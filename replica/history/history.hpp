@@ -304,7 +304,9 @@ private:
     void note_late(const operation& op, const change_view& change, const operation_seen& seen,
                    const std::string& writer, bool replaying);
     void note_own_remove(std::string_view key);
-    void note_for_followers(const operation& op, const contested& where);
+    // `seen` is null for a local operation.
+    void note_for_followers(const operation& op, dot at, const contested& where,
+                            const version_vector* seen = nullptr);
     [[nodiscard]] std::vector<replica_id> ids_before(replica_id newest) const;
     void know(replica_id which, const incarnation& who);
     void hide_expired();

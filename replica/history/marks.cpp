@@ -1,7 +1,7 @@
 #include "replica/history/marks.hpp"
 
 #include "base/limits.hpp"
-#include "replica/history/undo_plan.hpp"
+#include "replica/history/reverts.hpp"
 #include "replica/state/catalogue.hpp"
 
 #include <algorithm>

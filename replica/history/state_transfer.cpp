@@ -376,6 +376,8 @@ bool state_transfer::stand_on_joined() {
                                               done.screened_upto ? suspects : *changed, before,
                                               done.joined.dropped.their_seen);
     }
+    subscribers_.following().watched().note_state(history_.objects(), done.joined.image.objects,
+                                                  keys_with_losses(done.joined));
     history_.replace(std::move(done.joined.image), done.written);
     step_.ask(discard_staged{});
     const keyspace& state = history_.objects();

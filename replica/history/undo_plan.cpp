@@ -1,12 +1,10 @@
 #include "replica/history/undo_plan.hpp"
 
-#include "base/reserved_key.hpp"
 #include "crdt/sequence/object_name.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/state/shown_objects.hpp"
 
-#include <array>
 #include <set>
 
 namespace weft {
@@ -33,9 +31,10 @@ std::size_t operations_to_remove(const object& one, bool is_document = false) {
 class undo_planner {
 public:
     undo_planner(std::vector<std::string> path, const version_vector& begun_at,
-                 const conflict_index& conflicts, undo_plan& out, bool only_adds)
+                 const conflict_index& conflicts, undo_plan& out, bool only_adds,
+                 const past_reader& past)
         : path_(std::move(path)), begun_at_(begun_at), conflicts_(conflicts), only_adds_(only_adds),
-          out_(out) {}
+          past_(past), out_(out) {}
 
     void go(type_id type, const object_times& of) {
         if (type.kind == type_kind::list_objects) return each_object_of_list(of);
@@ -234,7 +233,7 @@ private:
         return one_value_in(*one, views(), type, conflicts_);
     }
 
-    // A conflict returns as the one value that readers saw.
+    // A conflict that was decided returns as the one value that readers saw.
     void write_register(type_id type, const object_times& of) {
         for (const object* one : {of.then, of.begun, of.now}) {
             auto known = is_live(one) ? conflicts_.check_decidable(views(), type, *one->writes())
@@ -244,13 +243,15 @@ private:
         // The remove that is taken back may have won against a write that came here later.
         bool is_still_removed =
             is_live(of.now) && is_ruled_out(type, *of.now) && !read(type, of.begun);
+        auto past = past_ ? past_(views(), type, *of.then) : read(type, of.then);
         if (is_live(of.now) && !is_still_removed) {
             if (of.then->data() == of.now->data()) return;
             bool settled = of.now->writes()->size() == 1;
-            if (settled && read(type, of.then) == read(type, of.now)) return;
+            if (settled && past && *past == read(type, of.now)) return;
             if (is_newer(*of.now)) return keep_newer_register(type, of);
         }
-        if (auto content = read(type, of.then)) {
+        if (!past) return out_.impossible.push_back(past.error().detail);
+        if (auto& content = *past) {
             add(type, action::write, std::move(*content));
         } else if (is_live(of.now) && !is_still_removed) {
             add(type, action::remove);
@@ -486,6 +487,7 @@ private:
     const version_vector& begun_at_;
     const conflict_index& conflicts_;
     bool only_adds_;
+    const past_reader& past_;
     bool comes_back_ = false; // the path leads through an object that is not in its list now
     undo_plan& out_;
 };
@@ -522,19 +524,8 @@ operation back_step::at(std::span<const std::string_view> views, const keyspace&
 
 void make_undo_plan(const std::vector<std::string>& path, type_id type, const object_times& of,
                     const version_vector& begun_at, const conflict_index& conflicts, undo_plan& out,
-                    bool only_adds) {
-    undo_planner(path, begun_at, conflicts, out, only_adds).go(type, of);
-}
-
-std::string concurrent_reverts(const keyspace& state) {
-    const object* there =
-        state.find(std::array{archive_key, counting_revert_field}, {type_kind::lww_register});
-    std::string out;
-    if (there == nullptr || there->writes()->size() < 2) return out;
-    for (const auto& one : *there->writes())
-        out +=
-            (out.empty() ? "" : " and ") + std::string(one.payload.content.as_text().value_or(""));
-    return out;
+                    bool only_adds, const past_reader& past) {
+    undo_planner(path, begun_at, conflicts, out, only_adds, past).go(type, of);
 }
 
 void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,

@@ -2,6 +2,8 @@
 #include "replica/state/conflicts.hpp"
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -40,6 +42,11 @@ struct undo_plan {
     std::vector<std::string> impossible; // objects whose type cannot go back, for people
 };
 
+// What readers saw in a register of the past: nothing if it was absent, and an error if that is not known or
+// was no single value.
+using past_reader = std::function<result<std::optional<value>>(
+    std::span<const std::string_view> path, type_id type, const object& there)>;
+
 // One object at three times; null where it was not there.
 struct object_times {
     const object* then = nullptr;  // as it shall look
@@ -53,23 +60,17 @@ struct object_times {
 // Adds the way back of one object. `begun_at` is the version vector of `of.begun`, and `conflicts` says what
 // readers see. With `only_adds` nothing is removed, and no value is overwritten. Missing fields and members
 // of sets come back, and each counter's old value is added to its current one. The same holds for a register
-// that increments alone began anew.
+// that increments alone began anew. Without `past`, `of.then` is read by `conflicts`, too.
 //
 //   cost   O(size of what is there then and now)
 void make_undo_plan(const std::vector<std::string>& path, type_id type, const object_times& of,
                     const version_vector& begun_at, const conflict_index& conflicts, undo_plan& out,
-                    bool only_adds = false);
+                    bool only_adds = false, const past_reader& past = {});
 
 // Adds the steps that give `key` the expiry that it had in `then`. The key's other steps begin at the index
 // `first`. An expiry that was set after the way back began stays. Hidden objects are shown before the other
 // steps change them.
 void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,
                        const keyspace& now, std::size_t first, undo_plan& out);
-
-// A register below archive_key, which each revert writes that has steps which add up.
-inline constexpr std::string_view counting_revert_field = "counted";
-// Names such reverts that did not know of each other, as on two sides of a broken link. Empty if there are
-// none, or if a later one has seen them.
-[[nodiscard]] std::string concurrent_reverts(const keyspace& state);
 
 } // namespace weft

@@ -388,6 +388,24 @@ bool engine_port::has_other_members() {
     return driver_.with_core([](core& c) { return !c.links.peers.other_members().empty(); });
 }
 
+std::vector<std::string> engine_port::other_holders() {
+    std::vector<std::string> out =
+        driver_.with_core([](core& c) { return c.links.expiry.holders(); });
+    std::erase(out, options().name);
+    return out;
+}
+
+void engine_port::ask_members(std::vector<std::string> members, std::int64_t timeout_ms,
+                              const std::function<void(poll_outcome)>& done) {
+    if (members.empty()) return done({});
+    const auto asked = driver_.with_open_core([&](core& c) -> result<void> {
+        c.relayed.polls.ask(std::move(members), detour_purpose::call, now(),
+                            now().after_ms(timeout_ms), done);
+        return {};
+    });
+    if (!asked) done({});
+}
+
 std::vector<std::string> engine_port::other_full_members() {
     return driver_.with_core([](core& c) {
         std::vector<std::string> out = c.links.peers.other_members();

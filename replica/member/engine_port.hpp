@@ -28,6 +28,7 @@ namespace weft {
 struct archive_environment; // recovery/archive/archiver.hpp
 struct attachment_entry;
 struct part_id;
+struct poll_outcome; // replica/links/poll_callers.hpp
 class core;
 class driver;
 class elector;
@@ -299,6 +300,11 @@ public:
     [[nodiscard]] bool is_catching_up(std::int64_t quiet_ms);
     // Whether a link has shown a fork that is not settled yet.
     [[nodiscard]] bool has_open_fork();
+    // The other members that hold this area.
+    [[nodiscard]] std::vector<std::string> other_holders();
+    // As poll_callers::ask. If there is nobody to ask, `done` is called at once.
+    void ask_members(std::vector<std::string> members, std::int64_t timeout_ms,
+                     const std::function<void(poll_outcome)>& done);
     // The remaining calls of this group are for the port of the common area.
     [[nodiscard]] bool has_other_members();
     // The other members that can archive and make backups, sorted.

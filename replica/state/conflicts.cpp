@@ -239,32 +239,6 @@ conflict_index conflict_index::of_other_rules(weft::rules all) const {
     return out;
 }
 
-result<void> conflict_index::check_decidable(path_view path, type_id type,
-                                             const register_store<value>& writes) const {
-    if (!rules_.may_lack_function() || writes.size() < 2) return {};
-    const auto found = conflict_at(path, type, writes);
-    if (!found || !found->made.lacks_function) return {};
-    const std::vector<sibling>& all = found->what.siblings;
-    if (std::ranges::all_of(all, [&](const sibling& s) { return s.content == all[0].content; }))
-        return {};
-    const auto why = std::ranges::find(found->made.failed.rbegin(), found->made.failed.rend(),
-                                       errc::incompatible, &error::code);
-    return fail(errc::incompatible,
-                weft::shown(path) + " has concurrent values that cannot be decided here (" +
-                    why->detail + "). Use a replica that can decide them, or settle the conflict");
-}
-
-result<void> conflict_index::check_decidable(const keyspace& state, std::string_view key) const {
-    if (!rules_.may_lack_function()) return {};
-    for (const place& where : contested_in(state, key)) {
-        const std::vector<std::string_view> path = path_views(where.path);
-        const object* there = is_register(where.type.kind) ? state.find(path, where.type) : nullptr;
-        if (there == nullptr) continue;
-        if (auto may = check_decidable(path, where.type, *there->writes()); !may) return may;
-    }
-    return {};
-}
-
 std::optional<reading> conflict_index::read(path_view path, type_id type,
                                             const register_store<value>& writes) const {
     if (!rules_.may_decide(path, type, writes.size())) return std::nullopt;

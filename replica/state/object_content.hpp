@@ -1,4 +1,5 @@
 #pragma once
+#include "crdt/tree/node_place.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/keyspace.hpp"
 
@@ -23,6 +24,13 @@ namespace weft {
     return newest->payload.content.as_binary();
 }
 
+// The write that readers see of the register at `path` if no rule decides; null if it has no value.
+[[nodiscard]] inline const register_store<value>::entry*
+shown_write(const register_store<value>& writes, std::span<const std::string_view> path) {
+    return writes.size() > 1 && path.size() == 2 && path[1] == place_field ? standing_place(writes)
+                                                                           : latest(writes);
+}
+
 // The one value of a register: what a rule decides, else the newest write.
 [[nodiscard]] inline std::optional<value> one_value_in(const object& there,
                                                        std::span<const std::string_view> path,
@@ -32,7 +40,7 @@ namespace weft {
     auto ruled = conflicts.read(path, type, writes);
     if (ruled && ruled->values.empty()) return std::nullopt;
     if (ruled && ruled->values.size() == 1) return ruled->values.front();
-    const auto* newest = latest(writes);
+    const auto* newest = shown_write(writes, path);
     if (newest == nullptr) return std::nullopt;
     return newest->payload.content;
 }

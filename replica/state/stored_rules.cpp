@@ -3,6 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "resolve/rule_codec.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <memory>
 #include <set>
@@ -53,6 +54,14 @@ stored_rules stored_rules_in(const keyspace& state, std::size_t* rivals) {
     if (holder == nullptr) return out;
     const byte_view content = latest(*holder)->payload.content.as_binary().value_or(byte_view());
     out.content.assign(content.begin(), content.end());
+    return out;
+}
+
+hlc rules_stored_at(const keyspace& state) {
+    hlc out;
+    for_each_rule_set(state, [&](const stored_rules&, const register_store<value>& writes) {
+        out = std::max(out, latest(writes)->payload.at);
+    });
     return out;
 }
 

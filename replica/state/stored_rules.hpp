@@ -39,6 +39,8 @@ struct former_options {
 // The set that holds in a state. A set removes all that its writer has seen, so any other set is
 // concurrent with it. `rivals` gets the number of those with other rules.
 [[nodiscard]] stored_rules stored_rules_in(const keyspace& state, std::size_t* rivals = nullptr);
+// The newest stamp of a stored set; zero if there is none.
+[[nodiscard]] hlc rules_stored_at(const keyspace& state);
 // The writes below `rules_key` that store a set in place of all that are there.
 [[nodiscard]] std::vector<catalogue_write> writes_of(const stored_rules& fresh,
                                                      const keyspace& state);

@@ -115,6 +115,7 @@ bool followers::has_news() const { return std::ranges::any_of(all_, &follower::h
 
 void followers::tick(step_context& step, bool awaits_state) {
     if (std::exchange(awaited_state_, awaits_state) != awaits_state) note_all();
+    watched_.tick();
     if (!outlines_.empty()) drop_unused_outlines(step.now);
     std::erase_if(all_, std::mem_fn(&follower::is_left));
     if (step.now < next_wake_ || !has_news()) return;

@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/state/change.hpp"
 #include "replica/step/step_context.hpp"
+#include "replica/step/watched_objects.hpp"
 #include "replica/types/subscription.hpp"
 
 #include <algorithm>
@@ -51,6 +52,8 @@ public:
     [[nodiscard]] std::size_t size() const; // of those that are still wanted
 
     [[nodiscard]] bool empty() const { return all_.empty(); }
+    // What undo stacks follow. Of the other calls, only `tick` concerns it.
+    [[nodiscard]] watched_objects& watched() { return watched_; }
 
     void note(const operation& op, bool may_come_or_go) {
         note(op.path[0], op.path.size() > 1 && !may_come_or_go ? op.path[1] : "");
@@ -90,6 +93,7 @@ private:
     void drop_unused_outlines(instant now);
 
     std::vector<follower> all_;
+    watched_objects watched_;
     std::vector<shared_outline> outlines_; // the oldest first
     instant next_drop_ = instant::never();
     instant next_wake_;

@@ -42,10 +42,6 @@ member_tree emptied(const member_tree& of) {
     return out;
 }
 
-bool is_retyped(const member_tree& of) {
-    return std::ranges::any_of(of.former, [](const auto* one) { return one->read != nullptr; });
-}
-
 // Writes the fields of one map. After the first error it does nothing more.
 class field_writer {
     using form = member_tree::form;
@@ -674,20 +670,6 @@ private:
 };
 
 } // namespace
-
-// Older programs read and write the former fields. They empty an optional by removing its field, so a
-// renamed optional must not have a second one.
-std::map<std::string_view, value> registers_of(const member_tree& member,
-                                               std::string_view name_in_use) {
-    if (member.is_optional && !is_retyped(member)) return {{name_in_use, member.content}};
-    std::map<std::string_view, value> out{{member.name, member.content}};
-    for (const former_field* one : member.former) {
-        if (!one->is_one_way())
-            out[one->name] =
-                one->write == nullptr ? member.content : one->write(*one, member.content);
-    }
-    return out;
-}
 
 result<void> write_members(store_access& all, const object_path& path, const member_tree* before,
                            const member_tree& after, bool is_current) {

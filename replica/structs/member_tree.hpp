@@ -2,6 +2,7 @@
 #include "replica/api/store_access.hpp"
 #include "replica/structs/stored_fields.hpp"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -49,6 +50,11 @@ struct member_tree {
 // Whether every element that a struct has written holds this part of its key.
 [[nodiscard]] inline bool is_required_key(const member_tree& part) {
     return part.is_key && part.what == member_tree::form::value && !part.is_optional;
+}
+
+// Whether a former field of the member has another type.
+[[nodiscard]] inline bool is_retyped(const member_tree& of) {
+    return std::ranges::any_of(of.former, [](const auto* one) { return one->read != nullptr; });
 }
 
 // The registers that a write of this value sets: its own, and its former ones. It is stored as `name_in_use`.

@@ -84,6 +84,20 @@ std::string packed_text(const member_tree& part, const value& stored) {
 
 } // namespace
 
+// Older programs read and write the former fields. They empty an optional by removing its field, so a
+// renamed optional must not have a second one.
+std::map<std::string_view, value> registers_of(const member_tree& member,
+                                               std::string_view name_in_use) {
+    if (member.is_optional && !is_retyped(member)) return {{name_in_use, member.content}};
+    std::map<std::string_view, value> out{{member.name, member.content}};
+    for (const former_field* one : member.former) {
+        if (!one->is_one_way())
+            out[one->name] =
+                one->write == nullptr ? member.content : one->write(*one, member.content);
+    }
+    return out;
+}
+
 bool is_list_of_values(const member_tree& member) {
     return member.what == member_tree::form::list && member.shape != nullptr &&
            member.shape->stored_as == type_kind::list;

@@ -246,10 +246,11 @@ const value* stored_fields::content_of(const entry& field, value& made) const {
     }
     if (opened_ != nullptr && latest(*writes)->payload.content.as_json())
         return &(made = untagged(latest(*writes)->payload.content));
-    if (rules_ == nullptr) return &latest(*writes)->payload.content;
+    if (rules_ == nullptr && (writes->size() == 1 || field.key.name() != place_field))
+        return &latest(*writes)->payload.content;
     std::vector<std::string_view> parts = path();
     parts.push_back(field.key.name());
-    auto ruled = one_value_in(field.value, parts, field.key.type(), *rules_);
+    auto ruled = one_value_in(field.value, parts, field.key.type(), rules_or_none());
     return ruled ? &(made = std::move(*ruled)) : nullptr;
 }
 

@@ -14,8 +14,9 @@ class kept_outline;
 struct node_move {
     enum class kind : std::uint8_t {
         moved,
-        inserted,  // it has no `before`: its undo takes the node to the trash
-        withdrawn, // the undo of an insertion, whose own undo is an insertion again
+        renumbered, // to make room for another node
+        inserted,   // it has no `before`: its undo takes the node to the trash
+        withdrawn,  // the undo of an insertion, whose own undo is an insertion again
     };
 
     std::shared_ptr<kept_outline> tree;

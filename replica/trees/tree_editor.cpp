@@ -118,6 +118,7 @@ result<std::vector<tree_editor::placing>> tree_editor::plan(std::string_view id,
     for (child_node& one : room.renumbered) {
         auto planned = plan_at(one.id, to.parent, std::move(one.position));
         if (!planned) return fail(planned.error());
+        if (one.id != id) planned->as = node_move::kind::renumbered;
         out.push_back(std::move(*planned));
     }
     return out;
@@ -134,8 +135,8 @@ result<void> tree_editor::store(const place_write& one) {
         removal.type = type;
         if (auto done = t_.write(std::move(removal)); !done) return done;
     }
-    return t_.write(
-        operation_at(path, type_kind::lww_register, action::write, encode_places(one.places)));
+    return t_.write(operation_at(path, type_kind::lww_register, action::write,
+                                 encode_places(one.places, one.is_quiet)));
 }
 
 result<void> tree_editor::write_places(const std::vector<placing>& all,
@@ -158,7 +159,15 @@ result<void> tree_editor::write_places(const std::vector<placing>& all,
         if (!is_new && old.is_same_spot(one.write.places.front())) continue;
         std::erase_if(changed, [&](const place_write& settled) { return settled.id == id; });
         changed.push_back(one.write);
+        changed.back().is_quiet = one.as == node_move::kind::renumbered;
         if (writes.observer == nullptr) continue;
+        if (const std::string key = key_of(id); !changed.back().is_quiet) {
+            const state_view state = t_.core_.view();
+            if (auto may = state.conflicts.check_restorable(
+                    state.objects, std::array<std::string_view, 2>{key, place_field});
+                !may)
+                return may;
+        }
         const std::string_view root = now_->root_of(old.parent);
         const bool was_in_trash = root == tree_trash;
         const bool was_orphan = root == old.parent && root != tree_top && root != tree_trash;

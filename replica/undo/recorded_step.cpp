@@ -51,6 +51,8 @@ void add_restoration(const object& one, type_kind kind, std::size_t name_bytes, 
     }
 }
 
+constexpr std::size_t watched_bytes = 150; // a part's share of the watched objects on its path
+
 std::size_t bytes_of_keys(const std::vector<std::string>& keys) {
     std::size_t out = 0;
     for (const std::string& one : keys) out += sizeof(std::string) + one.size();
@@ -91,6 +93,7 @@ step_cost cost_of(const step_part& part) {
         if (const auto* made = std::get_if<object_creation>(&part.what))
             out.memory_bytes += bytes_of_keys(made->children);
     }
+    out.memory_bytes += watched_bytes;
     return out;
 }
 

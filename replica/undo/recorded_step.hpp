@@ -1,10 +1,12 @@
 #pragma once
 #include "crdt/object.hpp"
 #include "crdt/sequence/recorded_edit.hpp"
+#include "replica/step/watched_objects.hpp"
 #include "replica/trees/node_move.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -82,6 +84,8 @@ struct step_part {
         what;
     key_life life = {};
     std::optional<vacancy> left = {};
+    dot at = {};                                  // an operation of its change
+    std::shared_ptr<watched_object> watched = {}; // its object, or else the map around that
 
     // Whether the part has left no object of its type under its key.
     [[nodiscard]] bool ends_key() const { return left && left->depth == 0; }

@@ -36,20 +36,6 @@ void note_vacancy(const state_view& now, std::span<const std::string_view> path,
     if (depth < path.size()) of.left = {depth, shown_types(now, path.first(depth + 1))};
 }
 
-// The undo of a removal writes what readers saw, so this replica has to know that.
-result<void> check_restorable(const state_view& now, std::span<const std::string_view> removed) {
-    if (!now.conflicts.rules().may_lack_function()) return {};
-    for (const conflict_index::place& one : now.conflicts.at_and_below(removed)) {
-        const std::vector<std::string_view> path = path_views(one.path);
-        const object* there =
-            is_register(one.type.kind) ? now.objects.find(path, one.type) : nullptr;
-        if (there == nullptr) continue;
-        if (auto may = now.conflicts.check_decidable(path, one.type, *there->writes()); !may)
-            return may;
-    }
-    return {};
-}
-
 void note_replaced_write(const object* there, value_change& change) {
     if (there == nullptr || there->writes() == nullptr || change.before.is_absent()) return;
     const auto* shown = latest(*there->writes()); // also if a rule has merged several values
@@ -75,7 +61,50 @@ dot newest_increment(const object& number, replica_id self) {
 
 } // namespace
 
+watched_objects& step_recorder::watched() const {
+    return core_->basics.subscribers.following().watched();
+}
+
 result<void> step_recorder::write(core& into, operation&& op) {
+    if (watched().is_tidying) return into.apply(std::move(op));
+    auto done = write_with_moment(into, std::move(op));
+    watch_new_parts();
+    return done;
+}
+
+// This comes after the write, which may first have ended an expired object.
+void step_recorder::watch_new_parts() {
+    for (auto part = step_.parts.rbegin(); part != step_.parts.rend() && !part->watched; ++part) {
+        part->at = core_->data.history.own().so_far().first;
+        part->watched = watched().watch(path_views(part->path), part->type);
+        if (std::holds_alternative<object_creation>(part->what) && part->path.size() == 1 &&
+            part->type.kind == type_kind::map)
+            watched().watch_children(part->path[0], part->watched);
+    }
+}
+
+void step_recorder::revive(const step_part& removal) {
+    watched().revive(removal.watched, core_->data.history.own().next_counter() + 1);
+}
+
+result<void> step_recorder::tidy_away(store_access& through, path_view path, type_id type) {
+    step_part* last = step_.parts.empty() ? nullptr : &step_.parts.back();
+    const bool is_emptied_here = last != nullptr && last->type == type &&
+                                 std::ranges::equal(last->path, path) &&
+                                 (std::holds_alternative<number_change>(last->what) ||
+                                  std::holds_alternative<items_change>(last->what));
+    finish_format(core_->view());
+    watched().is_tidying = is_emptied_here;
+    const struct afterwards {
+        watched_objects& of;
+        ~afterwards() { of.is_tidying = false; }
+    } reset{watched()};
+    auto done = through.write({path, type, action::remove, false, {}, 0, nullptr});
+    if (done && is_emptied_here) note_vacancy(core_->view(), path, *last);
+    return done;
+}
+
+result<void> step_recorder::write_with_moment(core& into, operation&& op) {
     if (op.type.kind == type_kind::bounded_counter)
         return refuse_recording(op, "a change of a bounded counter");
     const path_view path = op.path;                          // outlives the operation
@@ -120,8 +149,9 @@ result<void> step_recorder::write_object(core& into, operation&& op) {
         (op.type.kind == type_kind::grow_set || op.type.kind == type_kind::grow_counter))
         return refuse_recording(op, "a change of a " + to_string(op.type));
     if (!applies_to(op.what, op.type.kind)) return into.apply(std::move(op)); // which refuses it
-    if (auto may = removes ? check_restorable(into.view(), op.path) : result<void>(); !may)
-        return may;
+    if (const state_view now = into.view(); removes || op.what == action::write) {
+        if (auto may = now.conflicts.check_restorable(now.objects, op.path); !may) return may;
+    }
     const bool is_single = is_register(op.type.kind) ||
                            op.type.kind == type_kind::enable_wins_flag ||
                            op.type.kind == type_kind::disable_wins_flag;
@@ -169,6 +199,7 @@ void step_recorder::note_creation(const state_view& now, path_view path, type_id
     first.type = type;
     if (!is_inside_creation(first) && !begin_record(now, path, type))
         begin_creation(now, path, type);
+    watch_new_parts();
 }
 
 void step_recorder::begin_creation(const state_view& now, path_view path, type_id type) {
@@ -308,6 +339,7 @@ result<void> step_recorder::write_removal(core& into, operation&& op) {
     };
     keep(type);
     if (type.kind == type_kind::list) keep({type_kind::list_objects});
+    auto removed = watched().watch(path, type);
     if (auto done = into.apply(std::move(op)); !done) return done;
 
     // An element is erased before its object is removed. An undo has to put it back into its list first, too.
@@ -316,7 +348,13 @@ result<void> step_recorder::write_removal(core& into, operation&& op) {
         std::holds_alternative<items_change>(step_.parts.back().what) &&
         std::ranges::equal(step_.parts.back().path, path.first(path.size() - 1)))
         --place;
-    place = step_.parts.insert(place, {owned_path(path), type, std::move(removal), life_});
+    place = step_.parts.insert(place, {owned_path(path),
+                                       type,
+                                       std::move(removal),
+                                       life_,
+                                       {},
+                                       into.data.history.own().so_far().first,
+                                       std::move(removed)});
     note_vacancy(into.view(), path, *place);
     return {};
 }
@@ -330,9 +368,11 @@ void step_recorder::on_move(core& in, std::string_view key, node_move&& move) {
     const object* node = find_shown(now, path, type);
     if (move.what == node_move::kind::inserted)
         move.children = children_of(path, type).value_or(move.children);
-    if (node != nullptr && move.what != node_move::kind::moved)
+    if (node != nullptr && move.what != node_move::kind::moved &&
+        move.what != node_move::kind::renumbered)
         move.content_hash = summary_of(now, path, type, *node).content_hash;
     step_.parts.push_back({owned_path(path), type, std::move(move), life_of(now, key)});
+    watch_new_parts();
 }
 
 // The earlier writes of a key live as long as the transaction has said last.

@@ -27,6 +27,11 @@ public:
     [[nodiscard]] const recorded_step& so_far() const { return step_; }
     // The object at `path` is about to be written anew. Its writes become one part.
     void note_creation(const state_view& now, std::span<const std::string_view> path, type_id type);
+    // The object that a removal has taken is about to be written again.
+    void revive(const step_part& removal);
+    // Removes the object at `path`, which an undo has just emptied. A redo needs no part for that.
+    [[nodiscard]] result<void> tidy_away(store_access& through,
+                                         std::span<const std::string_view> path, type_id type);
     // After the last write.
     const recorded_step& finish(core& of);
 
@@ -57,6 +62,9 @@ private:
     [[nodiscard]] result<void> write_items(core& into, operation&& op);
     [[nodiscard]] result<void> write_removal(core& into, operation&& op);
     void note_last_moments();
+    void watch_new_parts();
+    [[nodiscard]] watched_objects& watched() const;
+    [[nodiscard]] result<void> write_with_moment(core& into, operation&& op);
 
     std::function<void(recorded_step&&)> committed_;
     core* core_ = nullptr;

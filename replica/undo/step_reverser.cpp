@@ -1,8 +1,10 @@
 #include "replica/undo/step_reverser.hpp"
 
+#include "replica/history/reverts.hpp"
 #include "replica/history/undo_plan.hpp"
 #include "replica/state/attachment_table.hpp"
 #include "replica/trees/kept_outline.hpp"
+#include "replica/trees/stored_places.hpp"
 #include "replica/trees/tree_editor.hpp"
 #include "replica/undo/content_hash.hpp"
 #include "replica/undo/part_reading.hpp"
@@ -23,6 +25,7 @@ using why_kept = kept_part::reason;
 struct loss {
     std::size_t depth = 0;
     why_kept why = why_kept::removed;
+    bool is_heard = false; // as a removal, which each part knows of by itself
 };
 
 // A document that an undo writes again has a new creation, which succeeds the old one as a copy does an item.
@@ -97,13 +100,50 @@ std::optional<why_kept> why_of_beaten_move(const node_move& own, const object* p
     if (places == nullptr || places->writes()->size() < 2) return std::nullopt;
     for (const auto& write : *places->writes()) {
         const std::vector<node_place> stored = decode_places(write.payload.content);
-        if (stored.empty() || stored.front().is_same_spot(own.after) ||
-            stored.front().is_same_spot(own.before))
+        if (stored.empty() || is_quiet_place(write.payload.content) ||
+            stored.front().is_same_spot(own.after) || stored.front().is_same_spot(own.before))
             continue;
         if (stored.front().parent != tree_trash) return why_kept::changed;
         if (own.after.parent != tree_trash) return why_kept::removed;
     }
     return std::nullopt;
+}
+
+// Whether the undo of a part writes content that the part has taken away.
+bool brings_back(const step_part& part) {
+    if (const auto* changed = std::get_if<value_change>(&part.what))
+        return !changed->before.is_absent();
+    if (const auto* edited = std::get_if<items_change>(&part.what))
+        return !edited->edit.erased.empty();
+    return std::holds_alternative<object_removal>(part.what);
+}
+
+// Whether it can have twice its effect if a revert does the same.
+bool undo_adds_up(const step_part& part) {
+    return std::holds_alternative<number_change>(part.what) ||
+           (brings_back(part) && !std::holds_alternative<value_change>(part.what));
+}
+
+// Whether its undo can make the objects on its path anew, if others have merely emptied them.
+bool needs_no_object(const step_part& part) {
+    if (const auto* changed = std::get_if<value_change>(&part.what))
+        return changed->after.is_absent();
+    if (std::holds_alternative<number_change>(part.what))
+        return !is_register(part.type.kind) ? part.watched->removed_before == 0
+                                            : part.left.has_value();
+    return brings_back(part);
+}
+
+// Whether nobody else has ever counted in a number, or written into a text or list, that is there now.
+bool is_only_of(replica_id self, const object& there) {
+    auto is_own = [self](const auto& row) { return row.replica == self || !row.live(); };
+    if (const auto* count = std::get_if<counter_store>(&there.data()))
+        return std::ranges::all_of(count->rows(), is_own);
+    if (there.writes() != nullptr)
+        return there.summed() == nullptr || std::ranges::all_of(there.summed()->rows(), is_own);
+    return std::ranges::all_of(sequence_items_in(&there).clocks(), [self](const item_range& one) {
+        return one.author == author_of(self);
+    });
 }
 
 class step_reverser {
@@ -114,10 +154,23 @@ public:
           report_(report) {}
 
     result<void> run() {
+        const revert_windows reverted(now().objects);
         for (auto part = step_.parts.rbegin(); part != step_.parts.rend(); ++part) {
             part_ = &*part;
             path_ = path_views(part->path);
-            if (auto done = reverse_part(); !done) return done;
+            if (const auto by = undo_adds_up(*part)
+                                    ? reverting_member(now().objects, path_[0], part->at)
+                                    : std::nullopt) {
+                return fail(errc::locked, "a revert by '" + *by +
+                                              "' is under way, and may take back " + shown(path_) +
+                                              ", too. Try again when it has ended. If that member "
+                                              "is lost, run 'weft revert --forget'");
+            }
+            if (reverted.covers(path_[0], part->at)) {
+                keep(why_kept::reverted);
+            } else if (auto done = reverse_part(); !done) {
+                return done;
+            }
         }
         std::ranges::reverse(report_.kept);
         for (const std::string& sha256 : references_) {
@@ -137,6 +190,9 @@ private:
     }
 
     void keep(why_kept why, std::string_view below = {}) {
+        const auto* move = std::get_if<node_move>(&part_->what);
+        if (move != nullptr && move->what == node_move::kind::renumbered)
+            return; // nobody has asked for that
         std::vector<std::string> path = part_->path;
         if (!below.empty()) path.emplace_back(below);
         if (kept_paths_.insert(path).second) report_.kept.push_back({std::move(path), why});
@@ -154,7 +210,8 @@ private:
     result<void> reverse_part() {
         if (const auto gone = find_loss()) {
             // Earlier parts would find the vacancies that they have left, and bring old content back.
-            lost_.try_emplace(owned_path(std::span(path_).first(gone->depth + 1)), gone->why);
+            if (!gone->is_heard)
+                lost_.try_emplace(owned_path(std::span(path_).first(gone->depth + 1)), gone->why);
             return std::holds_alternative<object_creation>(part_->what) ? result<void>()
                                                                         : leave(gone->why);
         }
@@ -162,7 +219,7 @@ private:
         if (auto freed = has_withdrawn_node() ? write(action::remove) : result<void>(); !freed)
             return freed;
         const std::string_view key = path_[0];
-        const bool was_gone = part_->ends_key() && !now().objects.shows_expirable(key);
+        const bool was_gone = !now().objects.shows_expirable(key);
         auto done = std::visit([this](const auto& what) { return reverse(what); }, part_->what);
         // A key loses its expiry with its last object, and gets it back with that.
         if (!done || !was_gone || !now().objects.shows_expirable(key) ||
@@ -187,14 +244,32 @@ private:
         if (part_->type.kind == type_kind::expiry) return std::nullopt;
         const bool is_creation = std::holds_alternative<object_creation>(part_->what);
         if (is_creation && part_->left) return std::nullopt; // nothing was left of it
-        if (const std::size_t depth = shown_depth(state, path, part_->type);
-            depth < (part_->left ? part_->left->depth : path.size()))
-            return loss{depth};
+        const std::size_t needed = part_->left ? part_->left->depth : path.size();
+        const std::size_t depth_shown = shown_depth(state, path, part_->type);
+        if (depth_shown < needed && !needs_no_object(*part_)) return loss{depth_shown};
+        if (const auto removed = find_removal(needed))
+            return loss{*removed, why_kept::removed, true};
         for (std::size_t depth = 1; depth < path.size(); ++depth) {
             if (is_object_name(path[depth]) && !is_listed(state.objects, path.first(depth + 1)))
                 return loss{depth};
         }
         return std::nullopt;
+    }
+
+    // The outermost of the first `count` objects on the path that was removed since. What a removal had not
+    // seen has survived it, and can go.
+    [[nodiscard]] std::optional<std::size_t> find_removal(std::size_t count) const {
+        std::optional<std::size_t> out;
+        if (std::holds_alternative<node_move>(part_->what)) return out; // the tree knows its nodes
+        if (is_plain_counter(part_->type.kind))
+            count = std::min(count, path_.size() - 1); // it has its rows
+        for (const watched_object* one = part_->watched.get(); one->parent;
+             one = one->parent.get()) {
+            if (one->depth < count &&
+                one->removed_before > (brings_back(*part_) ? 0 : part_->at.counter))
+                out = one->depth;
+        }
+        return out;
     }
 
     [[nodiscard]] bool is_same_document(const state_view& state) const {
@@ -286,17 +361,26 @@ private:
 
     result<void> reverse(const number_change& change) {
         const state_view state = now();
-        const object& number = *state.objects.find(path_, part_->type);
+        const object* number = state.objects.find(path_, part_->type);
         const bool is_untouched = shown_value(state, path_, part_->type) == change.after;
-        if (number.writes() != nullptr && number.writes()->size() > 1)
-            return leave(why_kept::conflict);
-        if (!is_untouched && !still_counts(number, change.at)) return leave(why_kept::changed);
-        if (is_untouched && change.before.is_absent()) return write(action::remove);
+        const bool is_register_there = number != nullptr && number->writes() != nullptr;
+        if (is_register_there && number->writes()->size() > 1) return leave(why_kept::conflict);
+        // An undo that has cleared a number away has not reset it.
+        const bool was_never_set =
+            !is_register_there
+                ? part_->watched->removed_before == 0 || number == nullptr
+                : part_->left && number->summed() != nullptr && number->summed()->writes().empty();
+        if (!is_untouched && !was_never_set && !still_counts(*number, change.at))
+            return leave(why_kept::changed);
+        const bool was_made = is_untouched && change.before.is_absent() && number != nullptr &&
+                              is_only_of(state.self, *number);
         const auto whole = change.inverse.as_int();
         auto done =
             whole ? write(action::increment, {}, *whole) : write(action::increment, change.inverse);
+        if (done && was_made) return recorder_.tidy_away(all_, path_, part_->type);
         // A fraction that is added and subtracted can leave a rounding error.
-        if (done && is_untouched && shown_value(now(), path_, part_->type) != change.before)
+        if (done && is_untouched && !part_->left && !change.before.is_absent() &&
+            shown_value(now(), path_, part_->type) != change.before)
             done = write(action::write, change.before);
         return done;
     }
@@ -320,7 +404,11 @@ private:
                     return {};
                 });
         });
-        return done && change.created && is_empty ? write(action::remove) : done;
+        const object* there =
+            done && change.created && is_empty ? now().objects.find(path_, part_->type) : nullptr;
+        return there != nullptr && is_only_of(now().self, *there)
+                   ? recorder_.tidy_away(all_, path_, part_->type)
+                   : done;
     }
 
     // An inserted element stays if its object still has content, which is then somebody else's. An erased one
@@ -401,9 +489,25 @@ private:
             return leave(why_kept::changed);
         const auto children = recorder_.children_of(path_, part_->type);
         if (!children) return fail(children.error());
-        if (content.parent != change.parent || !std::ranges::includes(change.children, *children))
+        if (content.parent != change.parent || !std::ranges::includes(change.children, *children) ||
+            has_new_child(change))
             return leave(why_kept::changed);
         return write(action::remove);
+    }
+
+    // In any tree, also in one that nobody has open here.
+    [[nodiscard]] bool has_new_child(const object_creation& made) const {
+        const auto& heard = part_->watched->children;
+        const state_view state = now();
+        return path_.size() == 1 && (!heard || std::ranges::any_of(*heard, [&](const auto& child) {
+                   const std::string_view key = child.first;
+                   const object* node = find_shown(state, {&key, 1}, {type_kind::map});
+                   if (node == nullptr || std::ranges::binary_search(made.children, child.first))
+                       return false;
+                   const std::vector<node_place> places =
+                       decode_places(places_in(*node, key, state.conflicts));
+                   return !places.empty() && places.front().parent == path_[0].substr(child.second);
+               }));
     }
 
     result<void> reverse(const node_move& change) {
@@ -415,7 +519,7 @@ private:
         using kind = node_move::kind;
         const kind inverse = change.what == kind::inserted    ? kind::withdrawn
                              : change.what == kind::withdrawn ? kind::inserted
-                                                              : kind::moved;
+                                                              : change.what;
         return editor.put_back(id, change.before, inverse);
     }
 
@@ -489,6 +593,7 @@ private:
         }
         for (const child_entry& one : change.around.children())
             add_referenced_hashes(one, references_);
+        recorder_.revive(*part_);
         recorder_.note_creation(state, path_, part_->type);
         for (const back_step& one : plan.steps) {
             if (auto done = write_again(one); !done) return done;

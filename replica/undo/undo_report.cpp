@@ -10,6 +10,7 @@ std::string_view to_string(kept_part::reason why) {
         case kept_part::reason::removed: return "removed";
         case kept_part::reason::expired: return "expired";
         case kept_part::reason::conflict: return "conflict";
+        case kept_part::reason::reverted: return "reverted";
     }
     return {};
 }
@@ -23,6 +24,7 @@ std::string to_string(const kept_part& part) {
             return place + " has expired, or was moved to another area";
         case kept_part::reason::conflict:
             return place + " has a conflict that waits for a decision";
+        case kept_part::reason::reverted: return place + " was taken back by a revert";
     }
     return place;
 }

@@ -17,6 +17,7 @@ struct kept_part {
         removed,  // somebody has removed it, or what it lies in
         expired,  // its key has expired or was moved away, or would expire at once
         conflict, // it has concurrent values, and a person has to choose
+        reverted, // a revert has taken it back already
     };
 
     std::vector<std::string> path; // the key, then fields
@@ -24,7 +25,7 @@ struct kept_part {
 
     bool operator==(const kept_part&) const = default;
 };
-// "changed", "removed", "expired" or "conflict".
+// "changed", "removed", "expired", "conflict" or "reverted".
 [[nodiscard]] std::string_view to_string(kept_part::reason why);
 // For people: "'part:7' field 'name' was changed by somebody else".
 [[nodiscard]] std::string to_string(const kept_part& part);

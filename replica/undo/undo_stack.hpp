@@ -69,6 +69,7 @@ public:
     // be redone then. A transaction that changes nothing is no step.
     //
     //   wrong_type   it writes a bounded counter or a grow-only type, resolves a conflict, or purges a node
+    //   outdated     it would replace or remove concurrent values that wait for a person
     //   over_limit   its undo or its redo would not fit one change, or undo_limits::bytes_max
     template <class Change>
     result<commit> transact(std::string_view label, Change change) {
@@ -88,7 +89,8 @@ public:
     // another one belongs to the outer one.
     undo_group group(std::string_view label);
 
-    // Takes back the newest step. If there is none, it writes nothing, and the report has no label.
+    // Takes back the newest step. If there is none, it writes nothing, and the report has no label. While a
+    // revert of its counters or texts is under way, it fails with `locked`, and the step stays.
     result<undo_report> undo(undo_options options = {});
     // Takes back the newest undo, by the same rules.
     result<undo_report> redo(undo_options options = {});

@@ -139,6 +139,7 @@ json::object json_of(const revert_request& asked) {
     if (asked.deleted) out["deleted"] = true;
     if (!asked.since.empty()) out["since"] = asked.since;
     if (asked.skip) out["skip"] = true;
+    if (asked.force) out["force"] = true;
     return out;
 }
 
@@ -154,6 +155,7 @@ result<revert_request> read_revert_request(std::string_view body) {
                                    {"deleted", flag("deleted", out.deleted)},
                                    {"since", text("since", out.since)},
                                    {"skip", flag("skip", out.skip)},
+                                   {"force", flag("force", out.force)},
                                    {"archive", text("archive", out.archive)},
                                    {"store", store},
                                    {"dry_run", flag("dry_run", out.dry_run)}});

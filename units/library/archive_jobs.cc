@@ -26,5 +26,8 @@
 #include "recovery/archive/revert_obstacles.cpp"
 #include "recovery/archive/revert_record.cpp"
 #include "recovery/archive/revert_request.cpp"
+#include "recovery/archive/holder_wait.cpp"
+#include "recovery/archive/past_values.cpp"
+#include "recovery/archive/rival_undos.cpp"
 #include "recovery/archive/run_shipper.cpp"
 #include "recovery/archive/worker.cpp"

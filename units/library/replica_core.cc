@@ -11,6 +11,7 @@
 #include "replica/step/formats.cpp"
 #include "replica/step/step_context.cpp"
 #include "replica/step/subscribers.cpp"
+#include "replica/step/watched_objects.cpp"
 #include "replica/types/area_status.cpp"
 #include "replica/types/primary_status.cpp"
 #include "replica/types/state_digest.cpp"

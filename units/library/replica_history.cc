@@ -28,5 +28,6 @@
 #include "replica/history/snapshots.cpp"
 #include "replica/history/state_transfer.cpp"
 #include "replica/history/undo_plan.cpp"
+#include "replica/history/reverts.cpp"
 #include "replica/history/pager.cpp"
 #include "replica/history/unmatched_rules.cpp"

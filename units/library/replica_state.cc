@@ -9,6 +9,7 @@
 #include "replica/state/change_codec.cpp"
 #include "replica/state/change_events.cpp"
 #include "replica/state/conflicts.cpp"
+#include "replica/state/conflicts_checks.cpp"
 #include "replica/state/conflicts_parked.cpp"
 #include "replica/state/device_list.cpp"
 #include "replica/state/device_pause.cpp"

@@ -1,0 +1,104 @@
+#include "recovery/archive/holder_wait.hpp"
+
+#include "recovery/archive/delayed_steps.hpp"
+#include "replica/links/poll_callers.hpp"
+#include "replica/state/device_list.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h> // IWYU pragma: keep (has fmt::join from version 11 on)
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t holder_wait_ms = 5'000;
+constexpr std::int64_t holder_pause_ms = 20;
+
+class holder_wait : public std::enable_shared_from_this<holder_wait> {
+public:
+    holder_wait(const std::shared_ptr<engine_port>& area, dot own,
+                std::function<void(const result<void>&)> done)
+        : area_(area), own_(own), deadline_(area->now().after_ms(holder_wait_ms)),
+          done_(std::move(done)) {}
+
+    void begin(const std::vector<std::string>& names) {
+        for (const std::string& name : names) awaited_[name];
+        delayed_.start(area_.lock()->run(), weak_from_this());
+        look();
+    }
+
+private:
+    void look() {
+        const auto area = area_.lock();
+        if (!area || area->closed()) return;
+        const version_vector here = area->position().seen;
+        std::erase_if(awaited_,
+                      [&](const auto& one) { return one.second && here.covers(*one.second); });
+        if (awaited_.empty() || area->now() >= deadline_) return finish(*area);
+        std::vector<std::string> asked;
+        for (const auto& [name, had] : awaited_) {
+            if (!had) asked.push_back(name);
+        }
+        area->ask_members(std::move(asked), deadline_.ms_since(area->now()),
+                          [weak = weak_from_this()](poll_outcome heard) {
+                              if (const auto self = weak.lock()) self->take(std::move(heard));
+                          });
+    }
+
+    void take(poll_outcome heard) {
+        const auto area = area_.lock();
+        if (!area) return;
+        for (const auto& [name, answer] : heard.answers) {
+            if (answer && answer->applied.covers(own_)) awaited_[name] = answer->applied;
+        }
+        sessions_ = std::move(heard.lease);
+        delayed_.add(area->now().after_ms(holder_pause_ms), [this] { look(); });
+    }
+
+    void finish(engine_port& area) {
+        area.let_go(this);
+        if (awaited_.empty()) return done_({});
+        std::vector<std::string> names;
+        for (const auto& one : awaited_) names.push_back(one.first);
+        done_(fail(errc::unreachable,
+                   fmt::format("nothing was written: this revert changes counters, texts or lists, "
+                               "and is not in sync with '{}'. "
+                               "An undo or a revert there would count twice. Run it again when "
+                               "they are linked with this member, or give --force",
+                               fmt::join(names, "', '"))));
+    }
+
+    std::weak_ptr<engine_port> area_;
+    dot own_;
+    instant deadline_;
+    std::function<void(const result<void>&)> done_;
+    // By name: what it had when it was found to have `own_`.
+    std::map<std::string, std::optional<version_vector>> awaited_;
+    detour_lease sessions_;
+    delayed_steps delayed_;
+};
+
+} // namespace
+
+void wait_for_holders(const std::shared_ptr<engine_port>& area, std::vector<std::string> devices,
+                      dot own, std::function<void(const result<void>&)> done) {
+    if (const auto common = area->member()) {
+        common->with_state([&](locked_state& locked) {
+            std::erase_if(devices, [&](const std::string& name) {
+                return devices_named(locked.objects(),
+                                     std::string_view(name).substr(device_name_prefix.size()))
+                    .empty();
+            });
+        });
+    }
+    std::vector<std::string> names = area->other_holders();
+    names.insert(names.end(), devices.begin(), devices.end());
+    const auto wait = std::make_shared<holder_wait>(area, own, std::move(done));
+    area->keep(wait);
+    wait->begin(names);
+}
+
+} // namespace weft

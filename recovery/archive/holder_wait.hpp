@@ -1,0 +1,17 @@
+#pragma once
+#include "replica/member/engine_port.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Waits until the other holders of an area, and those of the `devices` that are not revoked, have the
+// operation `own`, and until all that they had by then is here. `done` is called on the loop, unless the area
+// closes. After some seconds it gets `unreachable`, with the names of the rest.
+void wait_for_holders(const std::shared_ptr<engine_port>& area, std::vector<std::string> devices,
+                      dot own, std::function<void(const result<void>&)> done);
+
+} // namespace weft
