@@ -302,6 +302,7 @@ private:
         const read_scope begun_pins(begun_);
         obstacles_.note_wanted_key();
         out.steps.clear();
+        out.cancels_increments = false;
         plan_key(key, begun_, out);
         if (!out.steps.empty()) note_key(key);
         bool has_expired = !out.steps.empty() && undoes() && is_there(then_, key) &&
@@ -309,6 +310,7 @@ private:
                            then_.moment_of(key) > started_ms_;
         if (has_expired) obstacles_.note_expired(key);
         if (std::ranges::any_of(out.steps, &back_step::adds_up)) note_counted(key);
+        if (out.cancels_increments) counted_.insert(key);
         report_.operations += out.steps.size();
         if (request_.dry_run) return;
         if (!out.steps.empty()) {
@@ -356,7 +358,7 @@ private:
         if (!possible) return finish(fail(possible.error()));
 
         if (request_.dry_run) return find_writers();
-        if (counted_.empty() || resumes_ || request_.force) return begin_writing();
+        if (keys_.empty() || counted_.empty() || resumes_ || request_.force) return begin_writing();
         find_rivals(&revert_job::wait_for_others);
     }
 

@@ -78,9 +78,9 @@ rival_undos::check(const std::function<void(const std::string& key, undo_plan&)>
                     return false;
                 return step.what == action::insert
                            ? inserts_same(step, one.what, author_of(one.change.replica))
-                           : one.is_opposite || amount_of(step) == amount_of(one.what);
+                           : amount_of(step) == amount_of(one.what);
             };
-            if (std::ranges::none_of(way.steps, is_made)) continue;
+            if (!one.is_opposite && std::ranges::none_of(way.steps, is_made)) continue;
             return fail(errc::outdated,
                         "nothing was written: '" + one.member +
                             "' seems to have taken that back already at " +

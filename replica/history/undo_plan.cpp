@@ -366,7 +366,8 @@ private:
         if (__builtin_sub_overflow(count(of.then), had, &by)) return refuse(type);
         if (type.kind == type_kind::grow_counter && by < 0) return refuse(type);
         if (is_live(of.now) && is_newer(*of.now)) ++out_.kept;
-        if (by != 0 || !is_live(of.now)) add(type, action::increment, {}, by);
+        if (by != 0 || !is_live(of.now)) return add(type, action::increment, {}, by);
+        out_.cancels_increments = !only_adds_;
     }
 
     // Deletes what was inserted since, and writes again, where it was, what was deleted since.

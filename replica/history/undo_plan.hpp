@@ -40,6 +40,8 @@ struct undo_plan {
     std::vector<back_step> steps;
     std::uint64_t kept = 0;              // parts that stay because they were written since
     std::vector<std::string> impossible; // objects whose type cannot go back, for people
+    bool cancels_increments =
+        false; // it takes some back that add up to nothing, and so need no step
 };
 
 // What readers saw in a register of the past: nothing if it was absent, and an error if that is not known or
