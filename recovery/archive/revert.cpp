@@ -56,10 +56,9 @@ public:
         if (engine->options().is_device())
             return finish(
                 fail(errc::forbidden, "a device cannot revert: run the same command at a member"));
-        if (engine->area_awaits_state()) {
+        if (engine->area_awaits_state())
             return finish(fail(errc::not_here_yet,
                                "the state of area '" + engine->area() + "' is not here yet"));
-        }
         if (auto claimed = claim(*engine); !claimed) return finish(fail(claimed.error()));
         // The log has concurrent changes that an archive may lack.
         if (!request_.archive.empty() && request_.change.empty())
@@ -417,7 +416,6 @@ private:
     // ---- who changed it since
 
     void find_writers() {
-        auto engine = engine_.lock();
         report_.to = to_string(to_.upto);
         report_.since = to_string(record_.begun_at());
         read_log(&revert_job::note_deeds, &revert_job::finish_plan);

@@ -350,7 +350,7 @@ BOOST_AUTO_TEST_CASE(undos_on_both_sides_of_a_broken_link_are_reported) {
     s.run_ms(1'000);
     s.cut("hub", "second");
     for (host* one : {&s.hub, &second})
-        must_be(s.revert_in(*one, "", {.change = to_string(wrong)}));
+        must_be(s.revert_in(*one, "", {.change = to_string(wrong), .force = true}));
     BOOST_TEST(!reported(s.hub, "revert.concurrent"));
     s.network().heal_all();
     s.wait_until([&] { return reported(s.hub, "revert.concurrent", "of 'n' at 'second'"); });
