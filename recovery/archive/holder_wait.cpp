@@ -39,8 +39,14 @@ private:
                       [&](const auto& one) { return one.second && here.covers(*one.second); });
         if (awaited_.empty() || area->now() >= deadline_) return finish(*area);
         std::vector<std::string> asked;
-        for (const auto& [name, had] : awaited_) {
-            if (!had) asked.push_back(name);
+        for (auto& [name, had] : awaited_) {
+            if (had) continue;
+            if (!is_device_name(name)) {
+                asked.push_back(name);
+            } else if (auto stated = area->applied_at_device(name);
+                       stated && stated->covers(own_)) {
+                had = std::move(stated);
+            }
         }
         area->ask_members(std::move(asked), deadline_.ms_since(area->now()),
                           [weak = weak_from_this()](poll_outcome heard) {
@@ -83,19 +89,21 @@ private:
 
 } // namespace
 
-void wait_for_holders(const std::shared_ptr<engine_port>& area, std::vector<std::string> devices,
+void wait_for_holders(const std::shared_ptr<engine_port>& area, const std::set<replica_id>& writers,
                       dot own, std::function<void(const result<void>&)> done) {
-    if (const auto common = area->member()) {
-        common->with_state([&](locked_state& locked) {
-            std::erase_if(devices, [&](const std::string& name) {
-                return devices_named(locked.objects(),
-                                     std::string_view(name).substr(device_name_prefix.size()))
-                    .empty();
-            });
-        });
-    }
     std::vector<std::string> names = area->other_holders();
-    names.insert(names.end(), devices.begin(), devices.end());
+    const auto common = area->member();
+    for (const replica_id id : writers) {
+        const std::string name = area->member_of(id);
+        auto may_write = [&](locked_state& locked) {
+            return std::ranges::any_of(
+                devices_named(locked.objects(), name.substr(device_name_prefix.size())),
+                [&](const listed_device& one) {
+                    return one.settings.grants.may_write(area->area());
+                });
+        };
+        if (is_device_name(name) && common && common->with_state(may_write)) names.push_back(name);
+    }
     const auto wait = std::make_shared<holder_wait>(area, own, std::move(done));
     area->keep(wait);
     wait->begin(names);

@@ -3,15 +3,14 @@
 
 #include <functional>
 #include <memory>
-#include <string>
-#include <vector>
+#include <set>
 
 namespace weft {
 
-// Waits until the other holders of an area, and those of the `devices` that are not revoked, have the
-// operation `own`, and until all that they had by then is here. `done` is called on the loop, unless the area
-// closes. After some seconds it gets `unreachable`, with the names of the rest.
-void wait_for_holders(const std::shared_ptr<engine_port>& area, std::vector<std::string> devices,
+// Waits until the other holders of an area, and the devices among `writers` that may still write there, have
+// the operation `own`, and until all that they had by then is here. `done` is called on the loop, unless the
+// area closes. After some seconds it gets `unreachable`, with the names of the rest.
+void wait_for_holders(const std::shared_ptr<engine_port>& area, const std::set<replica_id>& writers,
                       dot own, std::function<void(const result<void>&)> done);
 
 } // namespace weft

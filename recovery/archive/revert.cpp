@@ -17,7 +17,6 @@
 #include "recovery/archive/revert_planner.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revert_request.hpp"
-#include "recovery/archive/rival_undos.hpp"
 #include "recovery/archive/running_revert.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/history/undo_plan.hpp"
@@ -235,6 +234,7 @@ private:
     // What an earlier revert brought back must not count twice. The log says what that was, and the archive
     // for the changes that the log lacks.
     void read_earlier_reverts() {
+        earlier_.rivals = {filter(), record_};
         if (!record_.deleted && !undoes()) return compare();
         auto engine = engine_.lock();
         version_vector floor = engine->log().floor();
@@ -255,6 +255,7 @@ private:
             auto note = [&](replica_id origin, const change_view& change) {
                 if (record.begun.covers({origin, change.first}))
                     found->history.note(change, record.undone);
+                found->rivals.note(origin, change);
             };
             auto reached = read_changes(*store, area, found->noted, floor, note);
             if (reached) found->noted = std::move(*reached);
@@ -358,33 +359,30 @@ private:
 
         if (request_.dry_run) return find_writers();
         if (keys_.empty() || counted_.empty() || resumes_ || request_.force) return begin_writing();
-        find_rivals(&revert_job::wait_for_others);
+        read_log(&revert_job::note_rival, &revert_job::wait_for_others);
     }
 
     // ---- steps that add up: nobody else may make them, too
 
-    void find_rivals(void (revert_job::*then)()) {
-        rivals_.emplace(counted_, record_);
-        read_log(&revert_job::note_rival, then);
-    }
-    void note_rival(const std::string& member, replica_id origin, const change_view& change) {
-        rivals_->note(member, origin, change);
+    void note_rival(const std::string& /*member*/, replica_id origin, const change_view& change) {
+        earlier_.rivals.note(origin, change);
     }
     void wait_for_others() {
         auto then = [weak = weak_from_this()](const result<void>& heard) {
             const auto self = weak.lock();
             if (!self || !self->done_) return;
             if (!heard) return self->finish(fail(heard.error()));
-            self->find_rivals(&revert_job::check_rivals);
+            self->read_log(&revert_job::note_rival, &revert_job::check_rivals);
         };
-        wait_for_holders(engine_.lock(), rivals_->devices(), last_change_.value().first, then);
+        wait_for_holders(engine_.lock(), earlier_.rivals.writers_of(counted_),
+                         last_change_.value().first, then);
     }
     void check_rivals() {
         auto alone = engine_.lock()->with_state([&](locked_state& locked) {
             return check_only_revert(locked, record_, rules_.rules());
         });
         if (alone)
-            alone = rivals_->check([this](const std::string& key, undo_plan& out) {
+            alone = earlier_.rivals.check(counted_, [this](const std::string& key, undo_plan& out) {
                 const read_scope then_pins(then_);
                 const read_scope begun_pins(begun_);
                 plan_key(key, begun_, out);
@@ -629,7 +627,6 @@ private:
     arrival_times arrivals_;
     earlier_reverts earlier_;
     std::set<std::string, std::less<>> counted_; // the keys whose steps add up
-    std::optional<rival_undos> rivals_;
     revert_obstacles obstacles_;
 
     key_filter wanted_;

@@ -7,14 +7,20 @@
 
 namespace weft {
 
+bool is_change_of_revert(const change_view& change) {
+    return std::ranges::any_of(change.operations, [](const operation& op) {
+        return op.path.size() == 2 && op.path[0] == archive_key &&
+               std::ranges::count(revert_fields, op.path[1]) > 0;
+    });
+}
+
 void revert_history::note(const change_view& change, dot undone) {
-    bool reverts = false;
+    const bool reverts = is_change_of_revert(change);
     for (const operation& op : change.operations) {
-        if (op.path.size() != 2 || op.path[0] != archive_key) continue;
-        auto field = std::find(revert_fields.begin(), revert_fields.end(), op.path[1]);
-        reverts = reverts || field != revert_fields.end();
+        if (op.path.size() != 2 || op.path[0] != archive_key || op.path[1] != revert_fields[0])
+            continue;
         auto content = op.what == action::write ? op.argument.as_binary() : std::nullopt;
-        if (field != revert_fields.begin() || !content) continue;
+        if (!content) continue;
         auto record = decode_revert_record(*content);
         if (!record) continue;
         bool of_one = record->undone.counter != 0;

@@ -1,4 +1,5 @@
 #pragma once
+#include "recovery/archive/rival_undos.hpp"
 #include "replica/state/change.hpp"
 
 #include <set>
@@ -14,6 +15,9 @@ namespace weft {
     return op.path.size() == 1 &&
            (op.what == action::remove || op.what == action::reset || op.what == action::retract);
 }
+
+// Whether a revert has made that change: it notes its record or its progress there.
+[[nodiscard]] bool is_change_of_revert(const change_view& change);
 
 // What the log says of deletions and of earlier reverts. Without it, a counter that came back already would
 // get its count twice. Changes are given in the order of a log.
@@ -43,11 +47,12 @@ private:
     bool undoes_it_ = false; // the revert whose changes come now
 };
 
-// What earlier reverts have brought back since the moment.
+// What earlier reverts and undos have brought back since the moment.
 struct earlier_reverts {
     revert_history history;
     version_vector noted;    // `history` has these changes without the log
     bool is_complete = true; // no change since the moment is missing in `history`
+    rival_undos rivals = {};
 };
 
 } // namespace weft

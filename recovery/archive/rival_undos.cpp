@@ -3,7 +3,6 @@
 #include "crdt/sequence/sequence_edit.hpp"
 #include "recovery/archive/revert_history.hpp"
 #include "replica/state/object_path.hpp"
-#include "replica/types/devices.hpp"
 #include "replica/types/subscription.hpp"
 
 #include <algorithm>
@@ -37,18 +36,20 @@ bool inserts_same(const back_step& planned, const back_step& made, author_id by)
 
 } // namespace
 
-void rival_undos::note(const std::string& member, replica_id origin, const change_view& change) {
+void rival_undos::note(replica_id origin, const change_view& change) {
     const dot first{origin, change.first};
-    const bool is_in_window = revert_.begun_at().covers(first);
+    if (noted_.covers(first) || is_change_of_revert(change)) return;
+    noted_.advance(origin, change.end - 1);
+    const bool is_in_window = begun_at_.covers(first);
     for (const operation& op : change.operations) {
-        if (!keys_.contains(op.path.front())) continue;
-        if (is_device_name(member)) devices_.insert(member);
+        if (!wanted_(op.path.front())) continue;
         const std::string key(op.path.front());
-        if (revert_.deleted && is_in_window && deletes_object(op)) {
+        written_.emplace(origin, key);
+        if (only_deleted_ && is_in_window && deletes_object(op)) {
             deletions_.emplace(origin, key);
             suspects_.erase(key);
-        } else if (revert_.deleted || !is_in_window) {
-            note_staying(member, first, op);
+        } else if (only_deleted_ || !is_in_window) {
+            note_staying(first, op);
         } else if (op.what == action::increment) {
             increments_.emplace(origin, owned_path(op.path), amount_of(step_of(op)));
         } else if (op.what == action::erase || op.what == action::reset) {
@@ -57,18 +58,28 @@ void rival_undos::note(const std::string& member, replica_id origin, const chang
     }
 }
 
-void rival_undos::note_staying(const std::string& member, dot change, const operation& op) {
+void rival_undos::note_staying(dot change, const operation& op) {
     if (op.what != action::increment && op.what != action::insert) return;
-    suspect one{member, change, step_of(op)};
+    suspect one{change, step_of(op)};
     one.is_opposite = op.what == action::increment &&
                       increments_.contains({change.replica, one.what.path, -amount_of(one.what)});
     if (one.is_opposite || deletions_.contains({change.replica, one.what.path.front()}))
         suspects_[one.what.path.front()].push_back(std::move(one));
 }
 
+std::set<replica_id> rival_undos::writers_of(const key_set& keys) const {
+    std::set<replica_id> out;
+    for (const auto& [writer, key] : written_) {
+        if (keys.contains(key)) out.insert(writer);
+    }
+    return out;
+}
+
 result<void>
-rival_undos::check(const std::function<void(const std::string& key, undo_plan&)>& plan) const {
+rival_undos::check(const key_set& keys,
+                   const std::function<void(const std::string& key, undo_plan&)>& plan) const {
     for (const auto& [key, all] : suspects_) {
+        if (!keys.contains(key)) continue;
         undo_plan way;
         plan(key, way);
         for (const suspect& one : all) {
@@ -81,12 +92,11 @@ rival_undos::check(const std::function<void(const std::string& key, undo_plan&)>
                            : amount_of(step) == amount_of(one.what);
             };
             if (!one.is_opposite && std::ranges::none_of(way.steps, is_made)) continue;
-            return fail(errc::outdated,
-                        "nothing was written: '" + one.member +
-                            "' seems to have taken that back already at " +
-                            shown(path_views(one.what.path)) + ", by the change " +
-                            to_string(one.change) +
-                            ", so it would count twice. If that change is no undo, give --force");
+            return fail(
+                errc::outdated,
+                "nothing was written: the writer seems to have taken that back already at " +
+                    shown(path_views(one.what.path)) + ", by the change " + to_string(one.change) +
+                    ", so it would count twice. If that change is no undo, give --force");
         }
     }
     return {};

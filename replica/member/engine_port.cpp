@@ -395,6 +395,16 @@ std::vector<std::string> engine_port::other_holders() {
     return out;
 }
 
+std::optional<version_vector> engine_port::applied_at_device(const std::string& name) {
+    return driver_.with_core([&](core& c) -> std::optional<version_vector> {
+        if (!c.links.devices) return std::nullopt;
+        for (const auto& [id, s] : c.links.devices->table()) {
+            if (s.open && s.name == name) return s.their_applied;
+        }
+        return std::nullopt;
+    });
+}
+
 void engine_port::ask_members(std::vector<std::string> members, std::int64_t timeout_ms,
                               const std::function<void(poll_outcome)>& done) {
     if (members.empty()) return done({});

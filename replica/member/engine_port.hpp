@@ -302,6 +302,8 @@ public:
     [[nodiscard]] bool has_open_fork();
     // The other members that hold this area.
     [[nodiscard]] std::vector<std::string> other_holders();
+    // What a device has said that it has of this area; nothing unless it is linked here.
+    [[nodiscard]] std::optional<version_vector> applied_at_device(const std::string& name);
     // As poll_callers::ask. If there is nobody to ask, `done` is called at once.
     void ask_members(std::vector<std::string> members, std::int64_t timeout_ms,
                      const std::function<void(poll_outcome)>& done);

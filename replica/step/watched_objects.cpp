@@ -54,7 +54,7 @@ bool seems_removed(const object& old, const object* fresh, type_id type, bool is
 } // namespace
 
 std::shared_ptr<watched_object> watched_objects::watch(std::span<const std::string_view> path,
-                                                       type_id type) {
+                                                       type_id type, const void* stack) {
     if (all_.size() > 2 * swept_size_) {
         auto is_left = [](const auto& one) { return one.second.expired(); };
         std::erase_if(all_, is_left);
@@ -73,10 +73,12 @@ std::shared_ptr<watched_object> watched_objects::watch(std::span<const std::stri
         std::shared_ptr<watched_object> child;
         for (auto [one, end] = all_.equal_range(wanted); one != end && !child; ++one) {
             child = one->second.lock();
-            if (child && (child->parent != out || child->removed_before > 0)) child.reset();
+            if (child &&
+                (child->parent != out || child->stack != stack || child->removed_before > 0))
+                child.reset();
         }
         if (!child) {
-            child = std::make_shared<watched_object>(watched_object{out, depth});
+            child = std::make_shared<watched_object>(watched_object{out, stack, depth});
             all_.emplace(std::move(wanted), child);
         }
         out = std::move(child);
@@ -91,8 +93,9 @@ void watched_objects::watch_children(std::string_view key,
         records_.emplace(key, record);
 }
 
-void watched_objects::revive(const std::shared_ptr<watched_object>& one, std::uint64_t own) {
-    for_roll_back_.push_back({own, one, std::exchange(one->removed_before, 0)});
+void watched_objects::set_removed(const std::shared_ptr<watched_object>& one, bool is_removed,
+                                  std::uint64_t own) {
+    for_roll_back_.push_back({own, one, std::exchange(one->removed_before, is_removed ? own : 0)});
 }
 
 void watched_objects::note(const keyspace& state, const operation& op, std::uint64_t own,
@@ -103,7 +106,7 @@ void watched_objects::note(const keyspace& state, const operation& op, std::uint
     for (auto [at, end] = all_.equal_range({{op.path.begin(), op.path.end()}, op.type}); at != end;
          ++at) {
         const auto one = at->second.lock();
-        if (!one || lies_in_removed(*one)) continue;
+        if (!one || one->stack == writer || lies_in_removed(*one)) continue;
         if (is_local) for_roll_back_.push_back({own, one, one->removed_before});
         one->removed_before = std::max(one->removed_before, own);
     }

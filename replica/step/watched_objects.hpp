@@ -18,8 +18,10 @@ namespace weft {
 // the replica's lock.
 struct watched_object {
     std::shared_ptr<watched_object> parent;
-    std::size_t depth = 0; // how many names of its path are before its own
-    // 0 while it lives. Else its removal had seen the operations of this replica before that counter.
+    const void* stack = nullptr; // whose steps hold it
+    std::size_t depth = 0;       // how many names of its path are before its own
+    // 0 unless somebody else has removed it. That removal had seen the operations of this replica
+    // before that counter.
     std::uint64_t removed_before = 0;
     // Of a record for which `watch_children` was called: the keys whose places have named it since, each with
     // the length of its tree's prefix. Nothing if they are not known.
@@ -29,14 +31,18 @@ struct watched_object {
 // Tells watched objects what happens to them, for as long as somebody holds them.
 class watched_objects {
 public:
-    // The present life of the object at `path`. For a register or flag, that of the map around it, if any.
-    [[nodiscard]] std::shared_ptr<watched_object> watch(std::span<const std::string_view> path,
-                                                        type_id type);
-    void watch_children(std::string_view key, const std::shared_ptr<watched_object>& record);
-    // The open change writes a removed object again. `own` is as in `note`, for its first write.
-    void revive(const std::shared_ptr<watched_object>& one, std::uint64_t own);
-    // While this is set, a removal only clears away an object that holds nothing, whose life goes on.
+    // The stack that is writing. It can take its own removals back, so for it they end no life.
+    const void* writer = nullptr;
+    // While this is set, a removal only clears away an object that holds nothing, and ends no life at all.
     bool is_tidying = false;
+
+    // For a stack: the present life of the object at `path`; for a register or flag, of the map around it.
+    [[nodiscard]] std::shared_ptr<watched_object> watch(std::span<const std::string_view> path,
+                                                        type_id type, const void* stack);
+    void watch_children(std::string_view key, const std::shared_ptr<watched_object>& record);
+    // The open change writes a removed object again, or has failed to. `own` is as in `note`.
+    void set_removed(const std::shared_ptr<watched_object>& one, bool is_removed,
+                     std::uint64_t own);
 
     [[nodiscard]] bool empty() const { return root_.expired(); }
     // After an operation, whose writer had seen those of this replica before the counter `own`.

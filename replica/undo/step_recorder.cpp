@@ -9,10 +9,26 @@
 #include "replica/undo/part_reading.hpp"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 namespace weft {
 namespace {
+
+// Sets a variable while it lives.
+template <class T>
+class scoped_value {
+public:
+    scoped_value(T& of, std::type_identity_t<T> meanwhile)
+        : of_(of), before_(std::exchange(of, meanwhile)) {}
+    scoped_value(const scoped_value&) = delete;
+    scoped_value& operator=(const scoped_value&) = delete;
+    ~scoped_value() { of_ = before_; }
+
+private:
+    T& of_;
+    T before_;
+};
 
 auto refuse_recording(const operation& op, const std::string& what) {
     return fail(errc::wrong_type,
@@ -67,24 +83,25 @@ watched_objects& step_recorder::watched() const {
 
 result<void> step_recorder::write(core& into, operation&& op) {
     if (watched().is_tidying) return into.apply(std::move(op));
+    const scoped_value writing(watched().writer, stack_);
     auto done = write_with_moment(into, std::move(op));
     watch_new_parts();
     return done;
 }
 
-// This comes after the write, which may first have ended an expired object.
 void step_recorder::watch_new_parts() {
     for (auto part = step_.parts.rbegin(); part != step_.parts.rend() && !part->watched; ++part) {
         part->at = core_->data.history.own().so_far().first;
-        part->watched = watched().watch(path_views(part->path), part->type);
+        part->watched = watched().watch(path_views(part->path), part->type, stack_);
         if (std::holds_alternative<object_creation>(part->what) && part->path.size() == 1 &&
             part->type.kind == type_kind::map)
             watched().watch_children(part->path[0], part->watched);
     }
 }
 
-void step_recorder::revive(const step_part& removal) {
-    watched().revive(removal.watched, core_->data.history.own().next_counter() + 1);
+void step_recorder::note_outcome(const step_part& removal, bool stays_removed) {
+    watched().set_removed(removal.watched, stays_removed,
+                          core_->data.history.own().next_counter() + 1);
 }
 
 result<void> step_recorder::tidy_away(store_access& through, path_view path, type_id type) {
@@ -94,11 +111,7 @@ result<void> step_recorder::tidy_away(store_access& through, path_view path, typ
                                  (std::holds_alternative<number_change>(last->what) ||
                                   std::holds_alternative<items_change>(last->what));
     finish_format(core_->view());
-    watched().is_tidying = is_emptied_here;
-    const struct afterwards {
-        watched_objects& of;
-        ~afterwards() { of.is_tidying = false; }
-    } reset{watched()};
+    const scoped_value tidying(watched().is_tidying, is_emptied_here);
     auto done = through.write({path, type, action::remove, false, {}, 0, nullptr});
     if (done && is_emptied_here) note_vacancy(core_->view(), path, *last);
     return done;
@@ -339,7 +352,7 @@ result<void> step_recorder::write_removal(core& into, operation&& op) {
     };
     keep(type);
     if (type.kind == type_kind::list) keep({type_kind::list_objects});
-    auto removed = watched().watch(path, type);
+    auto removed = watched().watch(path, type, stack_);
     if (auto done = into.apply(std::move(op)); !done) return done;
 
     // An element is erased before its object is removed. An undo has to put it back into its list first, too.

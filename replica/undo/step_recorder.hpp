@@ -19,16 +19,19 @@ public:
     explicit step_recorder(std::function<void(recorded_step&&)> committed)
         : committed_(std::move(committed)) {}
 
-    // Before the first write.
-    void begin(core& of) { core_ = &of; }
+    // Before the first write. `stack` tells the steps of one stack from those of others.
+    void begin(core& of, const void* stack) {
+        core_ = &of;
+        stack_ = stack;
+    }
     // As known_children, for the object at `path`.
     [[nodiscard]] result<std::vector<std::string>>
     children_of(std::span<const std::string_view> path, type_id type) const;
     [[nodiscard]] const recorded_step& so_far() const { return step_; }
     // The object at `path` is about to be written anew. Its writes become one part.
     void note_creation(const state_view& now, std::span<const std::string_view> path, type_id type);
-    // The object that a removal has taken is about to be written again.
-    void revive(const step_part& removal);
+    // Whether the object that a removal has taken stays away, so that older steps have lost it.
+    void note_outcome(const step_part& removal, bool stays_removed);
     // Removes the object at `path`, which an undo has just emptied. A redo needs no part for that.
     [[nodiscard]] result<void> tidy_away(store_access& through,
                                          std::span<const std::string_view> path, type_id type);
@@ -68,6 +71,7 @@ private:
 
     std::function<void(recorded_step&&)> committed_;
     core* core_ = nullptr;
+    const void* stack_ = nullptr;
     recorded_step step_;
     // The parts that are object_creations, and have no hash yet.
     std::multimap<std::vector<std::string>, std::size_t, path_less> open_creations_;

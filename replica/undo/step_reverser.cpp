@@ -199,6 +199,8 @@ private:
     }
 
     result<void> leave(why_kept why) {
+        if (std::holds_alternative<object_removal>(part_->what))
+            recorder_.note_outcome(*part_, true);
         keep(why);
         return {};
     }
@@ -593,7 +595,7 @@ private:
         }
         for (const child_entry& one : change.around.children())
             add_referenced_hashes(one, references_);
-        recorder_.revive(*part_);
+        recorder_.note_outcome(*part_, false);
         recorder_.note_creation(state, path_, part_->type);
         for (const back_step& one : plan.steps) {
             if (auto done = write_again(one); !done) return done;

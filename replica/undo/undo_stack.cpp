@@ -58,7 +58,7 @@ struct undo_stack::state {
         if (const dot now = last_removal_of_area(t.core_.data.history.objects());
             std::exchange(area_removal, now) != now)
             history->clear();
-        recorder.begin(t.core_);
+        recorder.begin(t.core_, this);
         t.observer_ = &recorder;
     }
 

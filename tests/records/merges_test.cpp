@@ -236,7 +236,7 @@ BOOST_AUTO_TEST_CASE(a_fragment_of_a_map_that_a_tool_has_removed_is_reported) {
 }
 
 BOOST_AUTO_TEST_CASE(the_edit_of_a_removed_element_is_reported_and_audited) {
-    for (const slot& first : {slot{"fine"}, slot{}}) {
+    for (const slot& first : {slot{"gas laek"}, slot{}}) {
         surveyors both;
         (void)both.concurrently<marked>({.slots = {first}}, {}, {.slots = {{"gas leak"}}});
         both.expect_reported("element.edit_dropped",

@@ -342,6 +342,19 @@ BOOST_AUTO_TEST_CASE(an_undo_is_refused_if_an_earlier_one_may_lie_in_a_gap) {
     BOOST_TEST(count_of(s.hub, "n") == 5);
 }
 
+BOOST_AUTO_TEST_CASE(an_undo_that_only_the_archive_has_does_not_count_twice) {
+    archiving_office s;
+    keep_little_log(s.hub);
+    add_to(s.hub, "n", 5);
+    const dot wrong = add_to(s.hub, "n", 100);
+    add_to(s.hub, "n", -100);
+    s.run_ms(2'000);
+    move_log_on(s, s.hub, "");
+    s.run_ms(5'000);
+    BOOST_TEST(
+        (s.revert_in(s.hub, "", {.change = to_string(wrong)}).error().code == errc::outdated));
+}
+
 BOOST_AUTO_TEST_CASE(undos_on_both_sides_of_a_broken_link_are_reported) {
     archiving_office s;
     host& second = second_office(s);

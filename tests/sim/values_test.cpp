@@ -99,7 +99,7 @@ BOOST_FIXTURE_TEST_CASE(an_expiry_goes_with_the_value_that_it_was_set_with, thre
     start(a);
     for (host* one : {&a, &b, &c}) {
         for (const char* key : {"plan", "written"})
-            BOOST_TEST(((*one)->lww_register(key).read().value() == value("paid")), key);
+            BOOST_TEST(((*one)->lww_register(key).get().value() == value("paid")), key);
         BOOST_TEST(!(*one)->lww_register("lock").exists().value());
     }
     expect_sound();

@@ -1,7 +1,7 @@
 // Undos, reverts and trees beside a second writer: single cases, and a seeded model of all three.
 #include "include/weft/weft.hpp"
 #include "recovery/archive/revert.hpp"
-#include "tests/sim/story.hpp"
+#include "tests/sim/device_story.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -75,7 +75,7 @@ struct colleagues : sim::story {
     void expect_old_stock() {
         sync();
         BOOST_TEST(b->counter("stock").read().value() == 5);
-        BOOST_TEST(b->text("note").read().value() == "mind the gap");
+        BOOST_TEST(b->text("note").str().value() == "mind the gap");
     }
 
     sim::host& a;
@@ -134,14 +134,14 @@ BOOST_AUTO_TEST_CASE(a_redo_counts_and_types_whoever_made_the_object) {
         then(second->redo());
         then(hers.redo());
         BOOST_TEST(a->counter(key + ":count").read().value() == 2);
-        BOOST_TEST(a->text(key + ":text").read().value() == "xx");
+        BOOST_TEST(a->text(key + ":text").str().value() == "xx");
     }
 }
 
 BOOST_DATA_TEST_CASE(an_undo_writes_into_no_new_record, std::vector({false, true}), by_state) {
     colleagues both(by_state);
     map_handle bed = both.a->map("bed");
-    bed.put({{"patient", "Ada"}, {"allergy", "nuts"}}).value();
+    for (const char* name : {"patient", "allergy"}) bed.put(name, "old").value();
     both.hers.transact("Edit", [](transaction& t) { return t.map("bed").remove_field("allergy"); })
         .value();
     both.later_at_b([&] {
@@ -155,8 +155,37 @@ BOOST_DATA_TEST_CASE(an_undo_writes_into_no_new_record, std::vector({false, true
     BOOST_TEST(!bed.get("allergy")->has_value());
 }
 
+BOOST_AUTO_TEST_CASE(a_stack_loses_nothing_to_its_own_removals) {
+    for (const char* name : {"a", "b"}) a->map("m").put(name, 1).value();
+    hers.transact("Replace",
+                  [](transaction& t) {
+                      for (const char* name : {"a", "b"}) (void)t.map("m").remove_field(name);
+                      (void)t.map("m").put("z", 1);
+                  })
+        .value();
+    BOOST_TEST(hers.undo()->kept.empty());
+    BOOST_TEST((a->map("m").get<int>("a").value() == 1));
+}
+
+BOOST_AUTO_TEST_CASE(older_steps_stay_out_of_a_record_that_has_replaced_a_deleted_one) {
+    for (const char* name : {"patient", "allergy"}) a->map("bed").put(name, "old").value();
+    hers.transact("Edit", [](transaction& t) { return t.map("bed").remove_field("allergy"); })
+        .value();
+    hers.transact("Delete", [](transaction& t) { return t.remove("bed"); }).value();
+    later_at_b([&] { b->map("bed").put("patient", "Carl").value(); });
+    BOOST_TEST(keeps_only(hers.undo().value(), kept_part::reason::changed));
+    BOOST_TEST(keeps_only(hers.undo().value(), kept_part::reason::removed));
+}
+
+BOOST_AUTO_TEST_CASE(an_earlier_revert_is_no_undo) {
+    edit_stock();
+    for (const dot change : {sim::add_to(a, "stock"), sim::add_to(a, "stock")})
+        revert_at(a, {.change = to_string(change)}).value();
+    BOOST_TEST(sim::count_of(a, "stock") == 105);
+}
+
 BOOST_AUTO_TEST_CASE(a_removal_that_is_rolled_back_costs_no_step) {
-    a->map("bed").put({{"patient", "Ada"}, {"allergy", "nuts"}}).value();
+    for (const char* name : {"patient", "allergy"}) a->map("bed").put(name, "old").value();
     hers.transact("Edit", [](transaction& t) { return t.map("bed").remove_field("allergy"); })
         .value();
     BOOST_TEST(!a->transact([](transaction& t) {
@@ -274,6 +303,30 @@ BOOST_AUTO_TEST_CASE(a_renumbering_and_its_undo_take_no_move_back) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
+BOOST_FIXTURE_TEST_CASE(a_revert_waits_for_the_device_that_wrote, sim::device_story) {
+    sim::host& till = open_device("till", {.write = {"shop"}});
+    add_in(hub, "shop", 5);
+    expect_count(till, "shop", 5);
+    undo_stack edits(till->area("shop"));
+    const dot change =
+        edits.transact("Add", [](transaction& t) { return t.counter("n").increment(100); })->id();
+    expect_count(hub, "shop", 105);
+    auto go_back = [&] {
+        std::optional<result<revert_report>> answer;
+        revert(*hub->open_area("shop").value(), {.change = to_string(change)},
+               [&](result<revert_report> done) { answer = std::move(done); });
+        wait_until([&] { return answer.has_value(); });
+        return answer.value();
+    };
+    isolate(till);
+    BOOST_TEST(go_back().error().detail.contains("'device/till'"));
+    network().heal_all();
+    run_ms(30'000);
+    go_back().value();
+    expect_count(till, "shop", 5);
+    BOOST_TEST(keeps_only(edits.undo().value(), kept_part::reason::reverted));
+}
+
 // Each step of a stack writes a marker and counts it. Reverts take steps back, and both people move nodes.
 class shared_history {
 public:
@@ -289,7 +342,7 @@ public:
         : world_(world), dice_(seed), met_(met), prefix_("h" + std::to_string(seed) + ":") {
         for (undo_stack* one : {&world.hers, &world.his}) one->clear();
         world.a->counter(prefix_ + "count").increment(0).value();
-        for (int number = 0; number < 4; ++number)
+        for (std::uint64_t number = 0; number < 4; ++number)
             tree_at(world.a).insert(node(number), {}, at_top()).value();
         world.sync();
         moments_.push_back(world.moment());
