@@ -92,7 +92,8 @@ private:
         if (fields == nullptr) refuse("a member must be an object with \"name\" and \"type\"");
         shape_member out{.name = name_in(fields->if_contains("name"), "\"name\""), .type = {}};
         place_ += ", member '" + out.name + "'";
-        if (auto known = check_fields(*fields, {"name", "type", "key", "default", "formerly"});
+        if (auto known =
+                check_fields(*fields, {"name", "type", "key", "names", "default", "formerly"});
             !known)
             refuse(known.error().detail);
         if (!fields->contains("type")) refuse("needs \"type\"");
@@ -100,6 +101,10 @@ private:
         if (const json::value* key = fields->if_contains("key")) {
             if (!key->is_bool()) refuse("\"key\" must be true or false");
             out.is_key = key->get_bool();
+        }
+        if (const json::value* names = fields->if_contains("names")) {
+            if (!names->is_bool()) refuse("\"names\" must be true or false");
+            out.type.is_name = names->get_bool();
         }
         if (const json::value* given = fields->if_contains("default")) {
             auto content = whole_value_of(*given);

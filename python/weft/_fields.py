@@ -7,6 +7,7 @@ import types
 import typing
 from collections.abc import Iterable
 from datetime import datetime
+from decimal import Decimal
 from typing import Annotated, Any, Literal, get_args, get_origin
 
 from ._attachments import Attachment
@@ -340,6 +341,9 @@ class Member(typing.NamedTuple):
     def shape(self, records: Records, for_query: bool = False) -> dict[str, Any]:
         out = {"name": self.name, "type": self.field.shape(records), "key": Key in self.marks,
                "formerly": self.former_names()}
+        kind = self.field.kind
+        if kind is Decimal or isinstance(kind, (enum.EnumMeta, tuple)):  # a tuple has the values of a Literal
+            out["names"] = False
         if self.keeps_default() and not for_query:
             return out
         # Queries need the default. One that does not fit its field is given to the object unchecked.

@@ -29,6 +29,10 @@ result<void> local_changes::apply_expiring(operation&& op) {
 // Whether `op` writes the expiry of the key that the operation before it wrote, and became a part of that.
 bool local_changes::joins_last_write(const operation& op) {
     if (op.what != action::write || op.path.size() != 1) return false;
+    // A joined moment ends if its write is not the last one. But a rule may choose that write.
+    if (const rule* by = arbiter_.conflicts().rules().find_how(op.path, {});
+        by != nullptr && by->how.value_or(resolver()).name() != "last_writer_wins")
+        return false;
     std::int64_t moment_ms = op.argument.as_time_ms().value_or(0);
     return moment_ms > history_.now_ms() && history_.set_moment(op.path.front(), moment_ms);
 }

@@ -499,6 +499,7 @@ void conflict_index::walk_all(const keyspace& state, std::vector<std::string_vie
             walked_below = std::max(walked_below, next->second);
         }
     };
+    // Blocks of 0.6.0 have no mark for concurrent arrays of attachments.
     const bool last_writer_wins = rules_.empty() && !has_attachment_table(state);
     for_each_key_with_siblings(state, last_writer_wins ? mark_mv_siblings : mark_siblings,
                                [&](const map_store& root, std::string_view key) {

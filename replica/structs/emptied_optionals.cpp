@@ -3,14 +3,28 @@
 #include "base/limits.hpp"
 #include "replica/state/withdrawn_maps.hpp"
 
+#include <algorithm>
 #include <span>
 
 namespace weft {
 namespace {
 
+bool keeps_removes_in(const object& there, type_id type, const rules& all,
+                      const object_path& path) {
+    if (const auto* map = std::get_if<map_store>(&there.data())) {
+        return std::ranges::any_of(map->children(), [&](const child_entry& one) {
+            return one.value.live() &&
+                   keeps_removes_in(one.value, one.key.type(), all, path.child(one.key.name()));
+        });
+    }
+    const rule* by =
+        is_register(type.kind) ? all.find_how(object_path::parts(path), type) : nullptr;
+    return by != nullptr && by->keeps_removes;
+}
+
 // Adds a mark for each stored field that every writer of this struct writes, also an older one.
-void add_marks(const stored_fields& map, const member_tree& of, const rules& all,
-               const object_path& fields, const object_path& marks, std::vector<object_path>& out) {
+void add_marks(const stored_fields& map, const member_tree& of, const object_path& marks,
+               std::vector<object_path>& out) {
     using form = member_tree::form;
     for (const member_tree& one :
          std::span(of.parts).first(of.what == form::choice ? 1 : of.parts.size())) {
@@ -20,17 +34,14 @@ void add_marks(const stored_fields& map, const member_tree& of, const rules& all
         }
         const auto* there = map.find(name);
         if (there == nullptr || one.is_optional) continue;
-        const object_path field = fields.child(name);
-        const object_path::parts parts(field);
-        const std::span<const std::string_view> path = parts;
+        const object_path mark = marks.child(name);
+        const object_path::parts parts(mark);
+        if (std::span<const std::string_view>(parts).size() > limits::map_depth_max) return;
         if (one.is_whole || one.what == form::value || one.what == form::list) {
-            const rule* by = all.find_how(path, {});
-            if (path.size() < limits::map_depth_max && (by == nullptr || !by->keeps_removes))
-                out.push_back(marks.child(name));
+            out.push_back(mark);
         } else if (there->key.type().kind == type_kind::map && one.what != form::dictionary) {
             add_marks(map.below(name, &there->value),
-                      one.defaults != nullptr ? one.defaults(one) : one, all, field,
-                      marks.child(name), out);
+                      one.defaults != nullptr ? one.defaults(one) : one, mark, out);
         }
     }
 }
@@ -49,8 +60,10 @@ marks_for_emptying(const state_view& now, const object_path& above, const member
     if (there == nullptr || there->key.type().kind != type_kind::map) return out;
     if (is_withdrawn(&there->value)) return std::nullopt;
     const object_path map = above.child(name);
-    add_marks(around.below(name, &there->value), member.defaults(member), now.conflicts.rules(),
-              map, map.child(emptied_field), out);
+    const rules& all = now.conflicts.rules();
+    if (!all.any_keeps_removes() || !keeps_removes_in(there->value, there->key.type(), all, map))
+        add_marks(around.below(name, &there->value), member.defaults(member),
+                  map.child(emptied_field), out);
     return out;
 }
 

@@ -1,6 +1,5 @@
 #include "replica/structs/member_tree.hpp"
 
-#include "base/shell_word.hpp"
 #include "crdt/json_array.hpp"
 #include "replica/api/sequence_handles.hpp"
 #include "replica/state/attachment_table.hpp"
@@ -400,25 +399,12 @@ private:
                       why_reference_lost(object_path::parts(path_.child(after.name)), *lost));
     }
 
-    // The command that converts one field.
     std::string conversion_of(std::string_view name, const char* type) {
-        const object_path field = path_.child(name);
-        const object_path::parts parts(field);
-        const path_names path = parts;
-        std::string out = "weft convert " + word_for_shell(field.key());
+        std::string out;
         keep(all_.read([&](const state_view& now) {
-            if (!now.area.empty()) out += " --area " + word_for_shell(std::string(now.area));
-            for (std::size_t at = 1; at < path.size(); ++at) {
-                std::string word(path[at]);
-                if (is_object_name(word)) {
-                    const std::vector<value> all = content_of_list(now, path.first(at)).elements();
-                    word = std::to_string(std::ranges::find(all, value::of_object(word)) -
-                                          all.begin());
-                }
-                out += " --field " + word_for_shell(word);
-            }
+            out = convert_command(now, object_path::parts(path_.child(name)), type);
         }));
-        return out + " --type " + type;
+        return out;
     }
 
     bool is_stored_as_json(const member_tree& member) {
@@ -612,8 +598,12 @@ private:
         const auto origins = match_elements(base, after.parts, &renamed);
         std::map<item_id, const member_tree*> replaced;
         for (std::size_t at : renamed) {
-            if (const auto& there = stored_at[at])
-                replaced.emplace(stored.items[there->at], &stored.elements[there->at]);
+            const auto& there = stored_at[at];
+            if (!there || !is_same_content(stored.elements[there->at], base[at]))
+                return refuse(errc::outdated, name,
+                              "has changed meanwhile in the renamed element " + std::to_string(at) +
+                                  "; read it again");
+            replaced.emplace(stored.items[there->at], &stored.elements[there->at]);
         }
         if (!replaced.empty()) check_replaceable(name, replaced);
         for (const auto& from : origins) {

@@ -3,6 +3,7 @@
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/text_difference.hpp"
 #include "crdt/sequence/words.hpp"
+#include "replica/structs/record_shape.hpp"
 
 #include <algorithm>
 #include <map>
@@ -133,7 +134,7 @@ row_values values_of_row(const member_tree& row) {
 
 // Without a key, a changed string may be the row's name: then this is another row, however alike the rest
 // is. So unless the string is only corrected, some string has to stay that no other row has. Where other
-// rows have the changed string, too, such a number is enough.
+// rows have the old or the new string, too, such a number is enough.
 class rename_check {
 public:
     explicit rename_check(const std::vector<member_tree>& rows) : rows_(rows) {}
@@ -147,32 +148,36 @@ public:
             const auto same = wanted.find(path);
             if (same == wanted.end() || was->content.as_text() == "") continue;
             const value& content = same->second->content;
-            const auto text = was->content.as_text();
+            const auto text = name_in(*was);
             if (content == was->content) {
                 staying.emplace(path, was);
             } else if (text && was->type.kind != type_kind::text &&
                        !is_correction(*text, content.as_text().value_or(""))) {
                 changes_string = true;
-                changes_name = changes_name || is_unique(path, was->content);
+                changes_name =
+                    changes_name || (uses(path, was->content) == 1 && uses(path, content) == 0);
             }
         }
         return changes_string && std::ranges::none_of(staying, [&](const auto& one) {
                    const value& content = one.second->content;
-                   const bool is_number =
-                       content.as_time_ms() || value_traits<double>::unwrap(content);
-                   return (content.as_text() || (is_number && !changes_name)) &&
-                          is_unique(one.first, content);
+                   const bool is_number = content.as_text() || content.as_time_ms() ||
+                                          value_traits<double>::unwrap(content);
+                   return (name_in(*one.second) || (is_number && !changes_name)) &&
+                          uses(one.first, content) == 1;
                });
     }
 
 private:
-    bool is_unique(const std::string& path, const value& content) {
+    static std::optional<std::string_view> name_in(const member_tree& part) {
+        return part.shape == nullptr || part.shape->is_name ? part.content.as_text() : std::nullopt;
+    }
+    std::size_t uses(const std::string& path, const value& content) {
         if (uses_.empty()) {
             for (const member_tree& row : rows_) {
                 for (const auto& [where, one] : values_of_row(row)) ++uses_[{where, one->content}];
             }
         }
-        return uses_[{path, content}] == 1;
+        return uses_[{path, content}];
     }
 
     const std::vector<member_tree>& rows_;

@@ -35,6 +35,7 @@ struct shape_type {
     value (*as_json)(const stored_fields& in, const stored_fields::entry& field) = nullptr;
     bool is_whole = false;        // as in field_of
     bool has_attachments = false; // as in member_tree
+    bool is_name = true; // false: its strings count as numbers where rows without a key are paired
 };
 
 struct shape_member {

@@ -1,5 +1,6 @@
 #include "replica/structs/stored_part.hpp"
 
+#include "base/shell_word.hpp"
 #include "crdt/json_array.hpp"
 #include "replica/state/field_value.hpp"
 #include "replica/state/object_content.hpp"
@@ -120,6 +121,20 @@ value stored_json(const state_view& now, path_names path, type_id type) {
     if (there == nullptr) return {};
     return part_reader(now.conflicts, path.first(path.size() - 1))
         .child(*now.objects.around(path), path.back(), type, *there);
+}
+
+std::string convert_command(const state_view& now, path_names path, std::string_view type) {
+    std::string out = "weft convert " + word_for_shell(std::string(path.front()));
+    if (!now.area.empty()) out += " --area " + word_for_shell(std::string(now.area));
+    for (std::size_t at = 1; at < path.size(); ++at) {
+        std::string word(path[at]);
+        if (is_object_name(word)) {
+            const std::vector<value> all = content_of_list(now, path.first(at)).elements();
+            word = std::to_string(std::ranges::find(all, value::of_object(word)) - all.begin());
+        }
+        out += " --field " + word_for_shell(word);
+    }
+    return out.append(" --type ").append(type);
 }
 
 void usual_types::add(const stored_part& one) {

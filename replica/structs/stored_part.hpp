@@ -24,6 +24,10 @@ struct stored_part {
 // The object at `path` as JSON shows it; null if it is not there.
 [[nodiscard]] value stored_json(const state_view& now, path_names path, type_id type);
 
+// The command that converts the field at `path` to that type.
+[[nodiscard]] std::string convert_command(const state_view& now, path_names path,
+                                          std::string_view type);
+
 // The types that the elements of one list have, each at the same place in its element.
 class usual_types {
 public:

@@ -1,6 +1,7 @@
 """How fields merge, with and without weft.List and weft.Whole."""
 from dataclasses import dataclass, field, make_dataclass, replace
 from datetime import datetime, timezone
+from decimal import Decimal
 from typing import Annotated
 
 import pytest
@@ -121,3 +122,12 @@ def test_an_emptied_optional_stays_empty(r, other):
     now = merged(r, other, Checklist(signed=Signature("Ada")), lambda one: setattr(one, "signed", None),
                  lambda one: setattr(one.signed.best, "time", 5))
     assert now.signed is None
+
+
+def test_a_price_is_no_name_of_a_row(r):
+    line = make_dataclass("Line", [("article", int), ("price", Decimal), ("count", int)])
+    order = make_dataclass("Order", [("lines", list[line])])
+    orders = r.documents(order, "o:")
+    orders["o:1"] = order([line(17, Decimal("1.50"), 2)])
+    orders.save("o:1", order([line(17, Decimal("1.50"), 1)]), order([line(17, Decimal("9.99"), 1)]))
+    assert orders["o:1"].lines == [line(17, Decimal("9.99"), 2)]

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <set>
 #include <string>
@@ -99,6 +100,45 @@ BOOST_AUTO_TEST_CASE(a_form_does_not_tick_a_row_that_was_renamed_meanwhile) {
     must(a->map("c").put(checklist{{{"valve B"}}}));
     BOOST_TEST(
         (a->map("c").update(first, checklist{{{"valve A", 1}}}).error().code == errc::outdated));
+}
+
+BOOST_AUTO_TEST_CASE(a_form_does_not_rename_a_row_that_was_ticked_meanwhile) {
+    must(a->map("c").put(checklist{{{"valve A", 1}}}));
+    BOOST_TEST(
+        (a->map("c").update(checklist{{{"valve A"}}}, checklist{{{"valve B"}}}).error().code ==
+         errc::outdated));
+}
+
+BOOST_AUTO_TEST_CASE(a_state_that_another_row_has_is_no_name) {
+    const checklist done{{{"done", 0, 1}, {"done", 0, 2}}};
+    merge({{{"done", 0, 1}, {"open", 0, 2}}}, done, done);
+    BOOST_TEST((stored() == done));
+}
+
+BOOST_AUTO_TEST_CASE(a_rule_that_keeps_removes_decides_about_an_emptied_optional) {
+    two_members ruled(
+        {{.field = "comment", .how = must(parse_resolver("manual")), .keeps_removes = true}});
+    must(ruled.a->map("c").put(checklist{.approval = full_permit()}));
+    ruled.sync();
+    ruled.later();
+    must(ruled.a->map("c").put(checklist{}));
+    must(ruled.b->map("c").map("approval").put("comment", "fine"));
+    ruled.sync();
+    BOOST_TEST(must(ruled.a->conflicts()).size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_value_that_a_rule_chooses_keeps_its_expiry) {
+    two_members ruled({{.how = must(parse_resolver("priority(a)"))}});
+    ruled.later();
+    must(ruled.a->transact([](transaction& t) {
+        (void)t.lww_register("plan").set("trial");
+        return t.lww_register("plan").expire_after(std::chrono::seconds(5));
+    }));
+    ruled.later();
+    must(ruled.b->lww_register("plan").set("paid"));
+    ruled.sync();
+    ruled.run_ms(6'000);
+    BOOST_TEST(!must(ruled.b->lww_register("plan").exists()));
 }
 
 BOOST_AUTO_TEST_CASE(a_row_with_an_unknown_field_is_not_replaced) {

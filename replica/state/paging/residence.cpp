@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "crdt/sequence/list_content.hpp"
+#include "replica/state/attachment_table.hpp"
 #include "replica/state/moved_documents.hpp"
 #include "replica/state/paging/packed_key.hpp"
 
@@ -27,6 +28,7 @@ void note_siblings(const register_store<value>& writes, type_id type, residence&
     out.marks |= mark_siblings;
     if (type.kind == type_kind::mv_register) out.marks |= mark_mv_siblings;
     for (const auto& one : writes) {
+        if (lost_reference(one.payload.content, {})) out.marks |= mark_mv_siblings;
         if (!is_present(one.payload.content)) out.stays = stay_reason::kept_remove;
     }
 }
