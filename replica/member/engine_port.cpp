@@ -4,6 +4,7 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/links/device_sessions.hpp"
 #include "replica/member/area_host.hpp"
 #include "replica/member/elector.hpp"
 #include "replica/member/local_member.hpp"
