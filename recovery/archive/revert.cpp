@@ -524,7 +524,7 @@ private:
             }
             if (request_.skip) last = some.back();
         }
-        if (steps_.is_done()) completed_ = record_.done;
+        if (steps_.is_done()) completed_ = next_ == keys_.end() ? behind_all_keys : record_.done;
         // A key that is begun is done again after an interruption, and none before it.
         auto noted_progress =
             completed_.empty() ? result<void>{} : write_revert_progress(locked, completed_);

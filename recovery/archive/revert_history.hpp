@@ -36,7 +36,7 @@ public:
         return returned_.contains({std::string(key), type});
     }
     // Whether an earlier revert undid for that key what is to be undone now.
-    [[nodiscard]] bool is_undone(std::string_view key) const { return undone_.contains(key); }
+    [[nodiscard]] bool is_undone(std::string_view key) const;
 
 private:
     using object_name = std::pair<std::string, type_id>;
@@ -44,7 +44,8 @@ private:
     std::set<object_name> deleted_;
     std::set<object_name> returned_;
     std::set<std::string, std::less<>> undone_;
-    bool undoes_it_ = false; // the revert whose changes come now
+    std::vector<revert_record> undoers_; // they may have needed no step for a counter
+    bool undoes_it_ = false;             // the revert whose changes come now
 };
 
 // What earlier reverts and undos have brought back since the moment.

@@ -33,6 +33,11 @@ std::optional<byte_view> find_bytes(const keyspace& state, std::string_view fiel
 
 } // namespace
 
+bool revert_record::names(std::string_view key) const {
+    auto begins_key = [key](const std::string& prefix) { return key.starts_with(prefix); };
+    return all || std::ranges::count(keys, key) > 0 || std::ranges::any_of(prefixes, begins_key);
+}
+
 std::optional<revert_record> decode_revert_record(byte_view content) {
     byte_reader in(content);
     revert_record out;
@@ -67,11 +72,7 @@ std::optional<std::string> reverting_member(const keyspace& state, std::string_v
     for (const auto& one : writes_of_field(state, revert_fields[0])) {
         const auto record =
             decode_revert_record(one.payload.content.as_binary().value_or(byte_view()));
-        auto begins_key = [key](const std::string& prefix) { return key.starts_with(prefix); };
-        if (record && record->begun.covers(operation) &&
-            (record->all || std::ranges::count(record->keys, key) > 0 ||
-             std::ranges::any_of(record->prefixes, begins_key)))
-            return record->member;
+        if (record && record->begun.covers(operation) && record->names(key)) return record->member;
     }
     return std::nullopt;
 }

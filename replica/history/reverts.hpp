@@ -11,6 +11,8 @@
 // What the state of an area says of reverts, below archive_key. recovery/archive/revert_record.hpp writes it.
 namespace weft {
 
+inline constexpr std::string_view behind_all_keys = "\xFF";
+
 // What the cluster knows of a revert in progress. The record is replicated under a reserved key, so only one
 // revert runs at a time. Each change of the revert updates it, so an interrupted revert goes on where it
 // stopped. Release 0.1.0 does not know `deleted`, `since`, `undone` and `skips`. If they are set, it reads an
@@ -26,8 +28,10 @@ struct revert_record {
     version_vector since; // changes after it stay; empty: those after `begun`
     dot undone = {};      // the last operation of the one change that is undone; else none
     bool skips = false;   // what cannot go back
-    std::string done;     // the last key that was handled; empty: none yet
+    std::string done;     // the last key that was handled; empty: none yet; `behind_all_keys`: all
 
+    // Whether the request has named that key.
+    [[nodiscard]] bool names(std::string_view key) const;
     // What comes behind this stays.
     [[nodiscard]] const version_vector& begun_at() const { return since.empty() ? begun : since; }
 };

@@ -110,10 +110,6 @@ public:
     // Whether that register has concurrent writes that wait for a person.
     [[nodiscard]] bool waits(std::span<const std::string_view> path, type_id type,
                              const register_store<value>& writes) const;
-    // An error if an undo could not bring back the registers at and below a path, once they are replaced: it
-    // writes one value, so a conflict must be decided, and this replica must know how.
-    [[nodiscard]] result<void> check_restorable(const keyspace& state,
-                                                std::span<const std::string_view> path) const;
     // What everybody reads at that place.
     [[nodiscard]] reading read(const keyspace& state, const place& where) const;
 

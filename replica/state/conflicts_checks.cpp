@@ -1,6 +1,7 @@
 // What a writer asks a conflict_index before it replaces or copies concurrent values.
 #include "replica/state/conflicts.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/state/restorable.hpp"
 
 #include <algorithm>
 
@@ -42,17 +43,25 @@ bool conflict_index::waits(path_view path, type_id type,
     return found && found->waits();
 }
 
-result<void> conflict_index::check_restorable(const keyspace& state, path_view replaced) const {
-    if (waiting() == 0 && !rules_.may_lack_function()) return {};
-    for (const place& where : at_and_below(replaced)) {
+result<void> check_restorable(const state_view& now, std::span<const std::string_view> replaced,
+                              type_id type) {
+    const conflict_index& all = now.conflicts;
+    if (all.waiting() == 0 && !all.rules().may_lack_function()) return {};
+    for (const conflict_index::place& where : all.at_and_below(replaced)) {
         const std::vector<std::string_view> path = path_views(where.path);
-        const object* there = is_register(where.type.kind) ? state.find(path, where.type) : nullptr;
+        type_id outermost =
+            path.size() == replaced.size() ? where.type : container_of(path[replaced.size()]);
+        if (outermost.kind == type_kind::list_objects && type.kind == type_kind::list)
+            outermost = type;
+        const object* there = outermost == stored_type(type) && is_register(where.type.kind)
+                                  ? now.objects.find(path, where.type)
+                                  : nullptr;
         if (there == nullptr) continue;
-        if (auto may = check_decidable(path, where.type, *there->writes()); !may) return may;
-        if (waits(path, where.type, *there->writes()))
+        if (auto may = all.check_decidable(path, where.type, *there->writes()); !may) return may;
+        if (all.waits(path, where.type, *there->writes()))
             return fail(
                 errc::outdated,
-                weft::shown(path) +
+                shown(path) +
                     " has concurrent values that wait for a person, and an undo would bring "
                     "back only one. Settle the conflict first, or write without the undo_stack");
     }

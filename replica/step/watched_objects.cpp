@@ -95,7 +95,8 @@ void watched_objects::watch_children(std::string_view key,
 
 void watched_objects::set_removed(const std::shared_ptr<watched_object>& one, bool is_removed,
                                   std::uint64_t own) {
-    for_roll_back_.push_back({own, one, std::exchange(one->removed_before, is_removed ? own : 0)});
+    if (!is_removed) for_roll_back_.push_back({own, one, one->removed_before});
+    one->removed_before = is_removed ? own : 0;
 }
 
 void watched_objects::note(const keyspace& state, const operation& op, std::uint64_t own,

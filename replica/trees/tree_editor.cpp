@@ -1,6 +1,7 @@
 #include "replica/trees/tree_editor.hpp"
 
 #include "replica/core.hpp"
+#include "replica/state/restorable.hpp"
 #include "replica/state/shown_objects.hpp"
 #include "replica/trees/kept_outline.hpp"
 #include "replica/trees/stored_places.hpp"
@@ -162,11 +163,8 @@ result<void> tree_editor::write_places(const std::vector<placing>& all,
         changed.back().is_quiet = one.as == node_move::kind::renumbered;
         if (writes.observer == nullptr) continue;
         if (const std::string key = key_of(id); !changed.back().is_quiet) {
-            const state_view state = t_.core_.view();
-            if (auto may = state.conflicts.check_restorable(
-                    state.objects, std::array<std::string_view, 2>{key, place_field});
-                !may)
-                return may;
+            const std::array<std::string_view, 2> field{key, place_field};
+            if (auto may = check_restorable(t_.core_.view(), field, {}); !may) return may;
         }
         const std::string_view root = now_->root_of(old.parent);
         const bool was_in_trash = root == tree_trash;

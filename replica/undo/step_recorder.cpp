@@ -3,6 +3,7 @@
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/core.hpp"
 #include "replica/state/operation_checks.hpp"
+#include "replica/state/restorable.hpp"
 #include "replica/state/withdrawn_maps.hpp"
 #include "replica/trees/kept_outline.hpp"
 #include "replica/undo/content_hash.hpp"
@@ -162,9 +163,11 @@ result<void> step_recorder::write_object(core& into, operation&& op) {
         (op.type.kind == type_kind::grow_set || op.type.kind == type_kind::grow_counter))
         return refuse_recording(op, "a change of a " + to_string(op.type));
     if (!applies_to(op.what, op.type.kind)) return into.apply(std::move(op)); // which refuses it
-    if (const state_view now = into.view(); removes || op.what == action::write) {
-        if (auto may = now.conflicts.check_restorable(now.objects, op.path); !may) return may;
-    }
+    if (auto may = removes || op.what == action::write
+                       ? check_restorable(into.view(), op.path, op.type)
+                       : result<void>();
+        !may)
+        return may;
     const bool is_single = is_register(op.type.kind) ||
                            op.type.kind == type_kind::enable_wins_flag ||
                            op.type.kind == type_kind::disable_wins_flag;

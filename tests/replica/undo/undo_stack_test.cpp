@@ -231,7 +231,7 @@ BOOST_AUTO_TEST_CASE(typing_that_somebody_else_has_written_again_is_reported) {
     theirs.transact("Delete", [](transaction& t) { (void)t.remove("part"); }).value();
     theirs.undo().value();
     sync();
-    BOOST_TEST((edits.undo()->kept == kept_list{{{"part", "note"}, why::changed}}));
+    BOOST_TEST((edits.undo()->kept == kept_list{{{"part", "note"}, why::removed}}));
 }
 
 BOOST_AUTO_TEST_CASE(two_undos_of_one_removal_double_its_counters_and_texts) {
