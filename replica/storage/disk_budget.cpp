@@ -135,17 +135,18 @@ std::string disk_budget::remedy() const {
                "Or " +
                add;
     }
+    const std::string option = !keeps_snapshot_room_
+                                   ? ""
+                                   : ". With --no-keep-snapshot-room, data may also take the " +
+                                         rounded_bytes(snapshot) +
+                                         " that are kept for the next snapshot";
     if (excess == 0) {
         return "Deletions work: delete about " + rounded_bytes(lacking) +
-               " of this node's data or of other files, or " + add +
-               (keeps_snapshot_room_
-                    ? ". With --no-keep-snapshot-room, data may also take the " +
-                          rounded_bytes(snapshot) + " that are kept for the next snapshot"
-                    : "");
+               " of this node's data or of other files, or " + add + option;
     }
     return "Deletions work: delete about " + rounded_bytes(excess) + " of the " +
            rounded_bytes(snapshot) + " of data in " + where +
-           " at this node, so that a new snapshot fits beside the old one. Or " + add;
+           " at this node, so that a new snapshot fits beside the old one. Or " + add + option;
 }
 
 void disk_budget::follow(std::function<disk_space()> gauge, std::function<void()> on_measured) {

@@ -140,7 +140,7 @@ class LargeStore(Case):
         backup = json.loads(self.command("backup", archive, "--json", "--dir", a.dir).read_text())["name"]
         self.done_with_buffers("backup", a)
         a.do("delete", key(7))
-        self.command("revert", key(7), "--to", backup, "--archive", archive, "--yes", "--dir", a.dir)
+        self.command("revert", key(7), "--to", backup, "--archive", archive, "--yes", "--force", "--dir", a.dir)
         self.assertEqual(a.value(key(7)), order(7))
         self.done("revert", a)
         a.stop()

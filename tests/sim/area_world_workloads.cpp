@@ -114,7 +114,7 @@ void area_world::check_revert() {
     if (problems_.empty()) revert_to(index, then);
 }
 
-// The stock cannot go back, and of a conflict only one value does.
+// The stock cannot go back, and neither can a conflict that waited. Of a decided one, only one value does.
 void area_world::revert_to(std::size_t index, const restored_area& then) {
     auto opened = at(index)->open_area(model_.name(then.area)).value();
     auto done = awaited_in<revert_report>(cluster_, [&](const auto& answer) {
@@ -138,7 +138,10 @@ void area_world::revert_to(std::size_t index, const restored_area& then) {
     for (const auto& [key, text] : now.objects) wanted.try_emplace(key);
     for (const auto& [key, text] : wanted) {
         const std::string& read = now.objects[key];
-        if (read == text ||
+        auto names_its_values = [&](const std::string& one) {
+            return one.starts_with("'" + key + "' (it held");
+        };
+        if (read == text || std::ranges::any_of(done->skipped_objects, names_its_values) ||
             (key.starts_with("note") && !read.empty() && text.find(read) != text.npos))
             continue;
         problem(what + ": " + key + " reads '" + read.substr(0, 80) + "', and then '" +

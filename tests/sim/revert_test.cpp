@@ -117,7 +117,7 @@ BOOST_DATA_TEST_CASE(everything_looks_as_it_did, revert_seeds, seed) {
     world.expect_equal();
     bool offline = random.chance(0.5); // one who is away undoes nothing when it comes back
     if (offline) b.kill(false);
-    world.begin(a, {.all = true, .to = {at(moment)}});
+    world.begin(a, {.all = true, .to = {at(moment)}, .force = offline});
     (void)world.expect_done();
     if (offline) story::start(b);
     world.expect_equal();
@@ -285,6 +285,7 @@ BOOST_AUTO_TEST_CASE(one_runs_at_a_time_in_a_cluster) {
     BOOST_TEST(world.answer->error().detail.find("'a'") != std::string::npos);
     BOOST_REQUIRE(forget_revert(*b));
     BOOST_TEST(!forget_revert(*b));
+    request.force = true;
     world.begin(b, request);
     (void)world.expect_done();
     story::start(a); // it learns that its own was forgotten

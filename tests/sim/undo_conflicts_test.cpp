@@ -36,6 +36,14 @@ struct office_and_shop : archiving_office {
         network().heal_all();
         expect_equal(60'000);
     }
+    // Without the change, two offers would wait for a person. So that key is refused, and a person decides.
+    void revert_beside_two_offers(dot wrong) {
+        const error refused = revert_in(hub, "", {.change = to_string(wrong)}).error();
+        BOOST_TEST(refused.detail.contains("'offers' (it held"));
+        BOOST_TEST(
+            must_be(revert_in(hub, "", {.change = to_string(wrong), .skip = true})).skipped == 1U);
+        must_be(hub->mv_register<std::int64_t>("offers").set(80));
+    }
     void expect_twins() {
         meet();
         auto read = [this](const std::string& suffix) {
@@ -71,7 +79,11 @@ BOOST_AUTO_TEST_CASE(keys_look_as_if_the_change_had_never_been_made) {
             if (old == unseen) s.write(s.hub, 50);
             const dot wrong = s.write(s.hub, 5, {""});
             s.meet();
-            must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
+            if (old == unseen) {
+                s.revert_beside_two_offers(wrong);
+            } else {
+                must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
+            }
             s.expect_twins();
             s.write(s.shop, 90);
             s.meet();
@@ -164,7 +176,7 @@ BOOST_AUTO_TEST_CASE(the_archive_has_the_concurrent_writes_that_have_left_the_lo
         s.run_ms(200);
     }
     BOOST_REQUIRE(driver_of(*s.hub).log().floor().covers(wrong));
-    must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
+    s.revert_beside_two_offers(wrong);
     s.expect_twins();
 }
 

@@ -101,8 +101,9 @@ BOOST_FIXTURE_TEST_CASE(an_expiry_goes_with_the_value_that_it_was_set_with, thre
         for (const char* key : {"plan", "written"})
             BOOST_TEST(((*one)->lww_register(key).get().value() == value("paid")), key);
         BOOST_TEST(!(*one)->lww_register("lock").exists().value());
+        (*one)->read([](const keyspace& state) { state.check_invariants(); }).value();
     }
-    expect_sound();
+    expect_equal();
 }
 
 BOOST_FIXTURE_TEST_CASE(a_write_replaces_the_increments_that_it_has_seen, three) {
