@@ -303,7 +303,7 @@ private:
         obstacles_.note_wanted_key();
         out.steps.clear();
         out.cancels_increments = false;
-        plan_key(key, begun_, out);
+        planner().preview(key, *engine_.lock(), out);
         if (!out.steps.empty()) note_key(key);
         bool has_expired = !out.steps.empty() && undoes() && is_there(then_, key) &&
                            begun_.moment_of(key) <= started_ms_ &&
@@ -385,7 +385,7 @@ private:
             alone = earlier_.rivals.check(counted_, [this](const std::string& key, undo_plan& out) {
                 const read_scope then_pins(then_);
                 const read_scope begun_pins(begun_);
-                plan_key(key, begun_, out);
+                planner().plan(key, begun_, out);
             });
         alone ? begin_writing() : finish(fail(alone.error()));
     }
@@ -404,11 +404,9 @@ private:
             [this] { keys_.empty() ? clean_up() : write_some(); });
     }
 
-    void plan_key(const std::string& key, const keyspace& now, undo_plan& out) const {
-        const revert_planner planner{
-            then_,        begun_,      record_.begun_at(), earlier_.history, rules_,
-            past_values_, started_ms_, undoes(),           record_.deleted};
-        planner.plan(key, now, out);
+    revert_planner planner() const {
+        return {then_,        begun_,      record_.begun_at(), earlier_.history, rules_,
+                past_values_, started_ms_, undoes(),           record_.deleted};
     }
 
     // ---- who changed it since
@@ -508,7 +506,7 @@ private:
                 const read_scope then_pins(then_);
                 const read_scope begun_pins(begun_);
                 undo_plan plan;
-                plan_key(record_.done, locked.objects(), plan);
+                planner().plan(record_.done, locked.objects(), plan);
                 obstacles_.drop_left_out(plan);
                 report_.kept += plan.kept;
                 steps_ = key_steps(std::move(plan));

@@ -1,6 +1,7 @@
 #include "recovery/archive/revert_planner.hpp"
 
 #include "recovery/archive/revert_keys.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/moved_documents.hpp"
 
 #include <set>
@@ -37,6 +38,16 @@ void revert_planner::plan(const std::string& key, const keyspace& now, undo_plan
     bool moved = then.moment_of(key) != begun.moment_of(key) && !only_deleted;
     if (!is_anew && (moved || out.steps.size() > first))
         add_way_of_expiry(key, then, begun, now, first, out);
+}
+
+void revert_planner::preview(const std::string& key, engine_port& area, undo_plan& out) const {
+    const std::size_t known = out.impossible.size();
+    plan(key, begun, out);
+    if (!undoes || out.impossible.size() == known) return;
+    undo_plan present;
+    area.with_state([&](locked_state& now) { plan(key, now.objects(), present); });
+    out.impossible.resize(known);
+    out.impossible.append_range(present.impossible);
 }
 
 } // namespace weft

@@ -4,6 +4,8 @@
 
 namespace weft {
 
+class engine_port;
+
 // Decides what a revert does to a key, with all its types and its expiry.
 struct revert_planner {
     const keyspace& then;  // as it shall look
@@ -17,6 +19,8 @@ struct revert_planner {
     bool only_deleted;
 
     void plan(const std::string& key, const keyspace& now, undo_plan& out) const;
+    // The steps as they were when the revert began. What a later write has replaced since is not impossible.
+    void preview(const std::string& key, engine_port& area, undo_plan& out) const;
 };
 
 } // namespace weft

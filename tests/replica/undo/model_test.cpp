@@ -47,6 +47,7 @@ std::string token(std::size_t number) {
 }
 
 // Makes random writes under one prefix. `word` is what it writes as text.
+// After a refused write, the reads of that transaction fail, too.
 class scribbler {
 public:
     scribbler(transaction& to, const std::string& prefix, random_generator& dice, std::string word)
@@ -72,7 +73,7 @@ private:
     std::uint64_t upto(std::size_t most) { return dice_.below(most + 1); }
 
     void expire(auto object) {
-        if (object.exists().value())
+        if (object.exists().value_or(false))
             (void)object.expire_at(dice_.chance(0.3) ? never_ms : far_ms + dice_.between(0, 9));
     }
 
@@ -110,7 +111,7 @@ private:
     }
 
     void write_text(text_handle text) {
-        const std::size_t size = text.size().value();
+        const std::size_t size = text.size().value_or(0);
         const std::uint64_t at = upto(size);
         const std::uint64_t count = upto(size - at);
         switch (dice_.below(8)) {
@@ -128,7 +129,7 @@ private:
 
     // Its objects always keep some content.
     void write_list(list_handle<std::string> list) {
-        const std::size_t size = list.size().value();
+        const std::size_t size = list.size().value_or(0);
         const std::uint64_t at = dice_.below(std::max<std::size_t>(size, 1));
         const auto object = size == 0 ? fail(errc::not_found, "") : list.object_at(at);
         switch (size == 0 ? dice_.below(2) : dice_.below(6)) {
@@ -147,7 +148,7 @@ private:
     void write_order() {
         document_handle stored = t_.remove_wins_map(prefix_ + "order");
         const std::string id = word_ + std::to_string(dice_.next() % 100'000);
-        if (!stored.exists().value() || dice_.chance(0.1))
+        if (!stored.exists().value_or(false) || dice_.chance(0.1))
             return (void)stored.put(order{word_, {}, {{id, 1, word_}}});
         if (dice_.chance(0.12)) return (void)stored.remove();
         if (dice_.chance(0.1)) return expire(stored);
