@@ -6,7 +6,7 @@ namespace weft {
 
 // What a release can read, as one number: every release reads all levels up to its own.
 // docs/internals/protocol.md lists the levels.
-inline constexpr std::uint32_t format_level = 7;
+inline constexpr std::uint32_t format_level = 8;
 // Members and devices of a lower level are refused. It is the level of release 0.6.0.
 inline constexpr std::uint32_t peer_level_min = 7;
 // A tree has a root only while all members have this level, so that all of them make the same plan.

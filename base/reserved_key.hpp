@@ -25,6 +25,8 @@ inline constexpr std::string_view access_tokens_field = "tokens";
 inline constexpr std::string_view devices_field = "devices";
 // Its map of the tokens of revoked devices.
 inline constexpr std::string_view revoked_devices_field = "revoked";
+// Its map of the format levels that devices read, by the hashes of their tokens.
+inline constexpr std::string_view device_levels_field = "levels";
 // Its map of the restores after which devices are not served.
 inline constexpr std::string_view paused_devices_field = "paused";
 
@@ -57,6 +59,9 @@ inline constexpr std::string_view bundle_facts_key{"\0weft-hello", 11};
 
 // The attachments of an area: replica/state/attachment_table.hpp.
 inline constexpr std::string_view attachments_key{"\0weft-attachments", 17};
+
+// The format level that an area needs: replica/state/area_level.hpp.
+inline constexpr std::string_view level_key{"\0weft-level", 11};
 
 // The area was removed: replica/areas/area_removal.hpp.
 inline constexpr std::string_view removed_area_key{"\0weft-removed", 13};

@@ -11,7 +11,8 @@ namespace weft {
 
 core::core(engine_options options, std::uint64_t seed)
     : basics(std::move(options), seed), data(basics), links(basics, data),
-      relayed(basics, data, links) {
+      relayed(basics, data, links), level(basics.options, basics.step, data.history, data.changes,
+                                          links.sessions, links.session_teardown) {
     if (basics.options.is_common()) {
         common.emplace(basics, data, links);
     } else {
@@ -38,6 +39,7 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     links.membership.remember_removal(who.removed && !basics.options.rejoin);
     links.progress.start(applied());
     links.expiry.start();
+    level.start();
     data.changes.count_memory();
     if (there.has_id) data.changes.continue_id();
     if (is_area()) return;
@@ -145,7 +147,10 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
         common->member_registration.tick();
         if (common->rule_keeper.tick()) follow_rules(happened.wall_ms);
         common->neighbours.follow_list();
+        common->old_readers.tick();
+        level.follow(common->old_readers.current());
     }
+    level.raise_if_needed(links.devices.get());
     links.claims.announce_id();
     links.expiry.tick();
     links.tombstone_collection.tick();
@@ -183,6 +188,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     data.indexes.tick();
     basics.subscribers.following().tick(basics.step, data.initial_sync.awaits());
     basics.subscribers.notify_states(basics.step, view());
+    level.drop_old_members();
     links.presence_channel.tick(); // its frames go before runs
     for (auto& [id, s] : links.sessions) {
         links.sender.pump(s);
@@ -205,11 +211,12 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
 }
 
 instant core::deadline() const {
-    instant of_members = area ? area->area_holders.due()
-                              : std::min({links.handshake.due(), common->member_registration.due(),
-                                          common->neighbours.due(), common->map_exchange.due(),
-                                          common->absence_checks.due(),
-                                          common->priority_check.due(), common->rule_keeper.due()});
+    instant of_members = area
+                             ? area->area_holders.due()
+                             : std::min({links.handshake.due(), common->member_registration.due(),
+                                         common->neighbours.due(), common->map_exchange.due(),
+                                         common->absence_checks.due(), common->priority_check.due(),
+                                         common->rule_keeper.due(), common->old_readers.due()});
     if (!relayed.sessions.is_idle()) of_members = std::min(of_members, relayed.sessions.due());
     return std::min({basics.subscribers.due(),
                      data.durability.due(),
@@ -442,6 +449,7 @@ replica_identity core::identity() const {
 replica_status core::status(instant now) const {
     replica_status out = status_of(basics, data, links, now);
     if (common) out.rule_warnings = common->rule_keeper.warnings();
+    if (level.blockers()) out.level_held_by = level.blockers()->names();
     return out;
 }
 

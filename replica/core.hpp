@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/cluster/level_keeper.hpp"
 #include "replica/parts.hpp"
 #include "replica/step/event.hpp"
 
@@ -24,6 +25,7 @@ public:
     history_parts data;
     link_parts links;
     relay_parts relayed;
+    level_keeper level;
     // A core has one of these two.
     std::optional<common_parts> common;
     std::optional<area_parts> area;
@@ -123,7 +125,8 @@ public:
                 awaits && links.peers.state_comes(),
                 data.history.now_ms(),
                 basics.options.area,
-                data.history.latest_now_ms()};
+                data.history.latest_now_ms(),
+                data.changes.may_raise_level()};
     }
     // For a reader that has passed the read gate, from any thread. The objects lack pending operations.
     [[nodiscard]] state_view view_inside() const {

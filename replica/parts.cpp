@@ -106,6 +106,8 @@ common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts&
                           links.peers, links.sessions, links.addresses, basics.formats),
       rule_keeper(basics.options, basics.step, data.history, data.changes, member_registration,
                   links.sessions),
+      old_readers(basics.options, basics.step, basics.formats, data.history, data.initial_sync,
+                  data.changes, links.membership, links.peers, member_registration),
       map_exchange(basics.options, basics.step, data.durability, links.membership, links.peers,
                    links.sessions, links.session_teardown, links.handshake.rules_of_peers(),
                    links.handshake.nonce()),

@@ -4,6 +4,7 @@
 #include "replica/cluster/area_holders.hpp"
 #include "replica/cluster/map_exchange.hpp"
 #include "replica/cluster/neighbours.hpp"
+#include "replica/cluster/old_readers.hpp"
 #include "replica/cluster/priority_check.hpp"
 #include "replica/cluster/rule_keeper.hpp"
 #include "replica/history/indexes.hpp"
@@ -116,6 +117,7 @@ struct common_parts {
 
     weft::member_registration member_registration;
     weft::rule_keeper rule_keeper;
+    weft::old_readers old_readers;
     weft::map_exchange map_exchange;
     weft::neighbours neighbours;
     weft::absence_checks absence_checks;

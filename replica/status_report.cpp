@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/links/join_addresses.hpp"
+#include "replica/state/area_level.hpp"
 #include "replica/state/paging/key_cache.hpp" // IWYU pragma: keep
 #include "replica/storage/block_store.hpp"
 #include "topology/cost.hpp"
@@ -277,6 +278,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     for (const peer_entry& p : links.peers)
         out.digest_mismatch = out.digest_mismatch || p.digest.mismatch;
     out.awaits_state = data.initial_sync.awaits();
+    out.format_level = level_of_area(data.history.objects());
     out.dir_key_name = basics.options.dir_key_name;
     const disk_budget* disk = basics.options.disk.get();
     out.disk_full = data.durability.disk_full() || (disk != nullptr && disk->is_short());

@@ -18,6 +18,7 @@ public:
                     [&] { return to_.insert(run); });
     }
     result<void> create() override { return to_.create(); }
+    [[nodiscard]] bool writes_paired_marks() const override { return to_.writes_paired_marks(); }
     [[nodiscard]] bool has_content(std::string_view object) const override {
         return to_.has_content(object);
     }

@@ -1,6 +1,7 @@
 #include "crdt/sequence/format_change.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace weft {
@@ -48,7 +49,43 @@ std::vector<item_id> marks_in(const std::vector<item_range>& ranges) {
     return out;
 }
 
+result<void> insert_mark(sequence_target& to, std::uint32_t at, std::string_view name,
+                         const value& content) {
+    const std::array both{value(name), content};
+    const sequence::gap where = to.items().gap_at(at, &extent::points);
+    return to.insert({.first = {},
+                      .after = where.after,
+                      .before = where.before,
+                      .kind = item_kind::mark,
+                      .values = both});
+}
+
 } // namespace
+
+result<void> write_single_marks(sequence_target& to, std::uint32_t first, std::uint32_t end,
+                                std::string_view name, const value& content) {
+    value before;        // in force in front of the part
+    value behind;        // in force behind it
+    bool closed = false; // a mark behind the part says so already
+    std::vector<item_range> replaced;
+    for (const sequence::placed_mark& mark : to.items().marks_named(name)) {
+        if (mark.position > end) break;
+        behind = mark.content;
+        if (mark.position < first) before = mark.content;
+        if (mark.position == end) closed = true;
+        if (mark.position >= first && mark.position < end)
+            replaced.push_back({mark.item.author, mark.item.clock, mark.item.clock + 1});
+    }
+    if (!replaced.empty()) {
+        if (auto done = to.erase(replaced); !done) return done;
+    }
+    // An erased mark may be the end on which a concurrent format relies, so another one takes its place.
+    if (!closed && (behind != content || !replaced.empty())) {
+        if (auto done = insert_mark(to, end, name, behind); !done) return done;
+    }
+    if (before == content) return {};
+    return insert_mark(to, first, name, content);
+}
 
 void format_change::finish(const sequence& items, const std::vector<item_range>& inserted,
                            const std::map<item_id, value>& erased) {
@@ -129,7 +166,7 @@ result<void> format_change::enforce(sequence_target& to, const mark_list& wanted
     for (const valued_stretch& one :
          side_by_side(to.items().marks_named(name_), wanted, to.items().size().points)) {
         if (one.one == one.other) continue;
-        if (auto done = format_text(to, one.first, one.end - one.first, name_, one.other); !done)
+        if (auto done = write_single_marks(to, one.first, one.end, name_, one.other); !done)
             return done;
     }
     return {};

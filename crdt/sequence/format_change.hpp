@@ -7,7 +7,11 @@
 
 namespace weft {
 
-// What some marks of one attribute have changed for readers.
+// Formats the code points [first, end) as release 0.6.0 reads it. Concurrent formats can end each other.
+result<void> write_single_marks(sequence_target& to, std::uint32_t first, std::uint32_t end,
+                                std::string_view name, const value& content);
+
+// What some single marks of one attribute have changed for readers.
 //
 // Later formats rely on the marks that they find: one inside a bold part leaves the end of that part to the
 // older closing mark. So taking the marks away is not enough for an undo, which asks this class what readers

@@ -61,7 +61,7 @@ recorded_edit recorded_edit::of_insertion(const sequence& items, author_id autho
                                           const item_run& run) {
     const std::uint64_t first = items.next_clock(author);
     recorded_edit out{{{author, first, first + run.items()}}};
-    if (run.kind == item_kind::mark && !run.values.empty())
+    if (run.kind == item_kind::mark && !run.values.empty() && !run.is_paired_mark())
         out.format.emplace(std::string(run.values[0].as_text().value_or("")));
     return out;
 }
@@ -74,7 +74,8 @@ recorded_edit recorded_edit::of_erasure(const sequence& items,
     for (const item_range& range : items.shown_in(ranges))
         add_erased_parts(items, range, has_content, out.erased);
     auto is_like_first = [&](const erased_part& one) {
-        return one.kind == item_kind::mark && one.elements[0] == out.erased[0].elements[0];
+        return one.kind == item_kind::mark && !one.elements[0].as_binary() &&
+               one.elements[0] == out.erased[0].elements[0];
     };
     if (!out.erased.empty() && std::ranges::all_of(out.erased, is_like_first))
         out.format.emplace(std::string(out.erased[0].elements[0].as_text().value_or("")));

@@ -11,8 +11,9 @@ namespace weft {
 
 // What it takes to undo one insertion or one deletion in a text or list, or one format.
 //
-// A format is several insertions and deletions of marks. A recorder joins them: it asks `continues_with` of
-// the edit before, and then calls either its `join` or its `finish`. It also calls `finish` at its end.
+// Paired marks are undone like any other items. A format with single marks is several insertions and
+// deletions. A recorder joins them: it asks `continues_with` of the edit before, and then calls either its
+// `join` or its `finish`. It also calls `finish` at its end.
 struct recorded_edit {
     // Deleted items that readers saw in a row, or one mark.
     struct erased_part {
@@ -25,7 +26,7 @@ struct recorded_edit {
 
     std::vector<item_range> inserted = {};
     std::vector<erased_part> erased = {};
-    std::optional<format_change> format = {}; // if all its items are marks of one attribute
+    std::optional<format_change> format = {}; // if its items are single marks of one attribute
 
     // `items` are as they are before the edit.
     [[nodiscard]] static recorded_edit of_insertion(const sequence& items, author_id author,

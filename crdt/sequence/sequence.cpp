@@ -367,6 +367,7 @@ void sequence::write(const item_run& what, std::uint32_t in_front_of) {
             has_moved_objects_ = has_moved_objects_ || is_moved(item, &one);
             ++item.clock;
         }
+        has_paired_marks_ = has_paired_marks_ || what.is_paired_mark();
         append_to(by.values, what.values);
         typed_ = add(fresh, in_front_of);
     } else {

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -40,6 +41,10 @@ struct item_run {
     std::span<const value> values = {}; // an element each; of a mark its name and its value
 
     [[nodiscard]] std::uint64_t items() const; // how many clocks the run takes
+    // Whether it is one of the two marks of a format: format_marks.hpp.
+    [[nodiscard]] bool is_paired_mark() const {
+        return kind == item_kind::mark && !values.empty() && values[0].as_binary();
+    }
 };
 
 // Formatting attributes by name. A null value means that the attribute is not set.
@@ -91,6 +96,8 @@ public:
     };
     // `measure` is the unit of `position`: &extent::points or &extent::units.
     [[nodiscard]] gap gap_at(std::uint32_t position, std::uint32_t extent::* measure) const;
+    // The gap right in front of the code point at `position`, behind all marks and deleted items.
+    [[nodiscard]] gap gap_in_front_of(std::uint32_t position) const;
     // The gap right behind an item. The item must be here, and may be deleted.
     [[nodiscard]] gap gap_behind(item_id item) const;
     // Whether a position lies between characters, and not inside one.
@@ -112,7 +119,7 @@ public:
     // Points to the name of a mark, which is followed by its value. Null if the item is no mark. The item
     // must not be deleted.
     [[nodiscard]] const value* mark_at(item_id item) const;
-    // The marks of a name that are not deleted, in their order.
+    // A single mark, and where it stands.
     struct placed_mark {
         item_id item;
         std::uint32_t position = 0; // in code points, of what readers see behind it
@@ -120,8 +127,14 @@ public:
     };
     // Whether anything was ever formatted.
     [[nodiscard]] bool has_marks() const { return marks_ > 0; }
-    // The marks of that attribute that are not deleted, in their order. It also gives these `deleted` marks,
-    // which must be sorted, without their content.
+    // False if no paired mark was ever here.
+    [[nodiscard]] bool has_paired_marks() const { return has_paired_marks_; }
+    // Calls `visit(item, its two values, position in code points)` for the marks that are not deleted, in
+    // their order.
+    void for_each_mark(
+        const std::function<void(item_id, std::span<const value>, std::uint32_t)>& visit) const;
+    // The single marks of that attribute that are not deleted, in their order. It also gives these `deleted`
+    // marks, which must be sorted, without their content.
     [[nodiscard]] std::vector<placed_mark> marks_named(std::string_view name,
                                                        std::span<const item_id> deleted = {}) const;
     // The effect of a mark: the next `points` code points have its value. Without the mark they would have
@@ -130,9 +143,10 @@ public:
         std::uint32_t points = 0;
         value before = {};
     };
-    // The effect of one mark, which must be here.
+    // The effect of one mark, which must be here, in a text without paired marks.
     [[nodiscard]] mark_reach reach_of(item_id mark) const;
-    // The attributes in which an item differs from the visible item in front of it.
+    // What the marks between an item and the visible item in front of it say. With paired marks it tells
+    // only whether there are any.
     [[nodiscard]] text_attributes formatted_anew(item_id item) const;
 
     // ---- changing
@@ -309,7 +323,8 @@ private:
     std::uint64_t dead_bytes_ = 0;         // memory for the content of deleted items
     std::uint64_t live_bytes_ = 0;         // memory for the content of the other items
     std::uint32_t marks_ = 0;              // how many runs of marks there are, deleted ones too
-    bool has_moved_objects_ = false;       // kept in memory only, and never unset
+    bool has_paired_marks_ = false;
+    bool has_moved_objects_ = false; // kept in memory only, and never unset
     // Lets typing continue without a search. `typed_` is the run that was written last, or `none`. It is set
     // only while the item behind that run is its `before`, and no other run has been added, removed or
     // changed. `typed_at_` is its place in `order_`, and `typed_end_` the visible position of its end.

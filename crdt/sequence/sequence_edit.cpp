@@ -98,6 +98,10 @@ insertion decode_insertion(byte_reader& in, author_id author) {
     return out;
 }
 
+bool inserts_mark(byte_view edit) {
+    return byte_reader(edit).varint() % goes_on_bit == std::to_underlying(item_kind::mark);
+}
+
 item_run placed(const insertion& what, const sequence& in, author_id author) {
     item_run out = what.run;
     std::uint64_t next = in.next_clock(author);

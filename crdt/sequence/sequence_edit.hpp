@@ -26,6 +26,8 @@ struct insertion {
 void encode_insertion(byte_writer& out, const item_run& run, bool goes_on);
 // Reads what encode_insertion appends. `author` wrote the operation.
 [[nodiscard]] insertion decode_insertion(byte_reader& in, author_id author);
+// Whether that encoded insertion is of a mark. O(1).
+[[nodiscard]] bool inserts_mark(byte_view edit);
 // The run to insert: with its clock, and with its gap if it goes on.
 [[nodiscard]] item_run placed(const insertion& what, const sequence& in, author_id author);
 

@@ -51,6 +51,21 @@ bool sequence::is_cut(std::uint32_t position, std::uint32_t extent::* measure) c
     return cut_at(runs_[order_.at(found.at)], found.inside, measure).units == found.inside;
 }
 
+sequence::gap sequence::gap_in_front_of(std::uint32_t position) const {
+    counted_order::place at; // the end
+    gap out;
+    if (position < size().points) {
+        const auto found = order_.find(position, &extent::points);
+        if (found.inside > 0) return gap_at(position, &extent::points);
+        at = found.at;
+        const run_entry& right = runs_[order_.at(at)];
+        out.before = id_of({right.author, right.clock});
+    }
+    if (const std::uint32_t left = order_.at(order_.previous(at)); left != none)
+        out.after = id_of(runs_[left].last());
+    return out;
+}
+
 sequence::gap sequence::gap_behind(item_id item) const {
     std::uint32_t number = run_with(refer(item));
     if (number == none) return {item, no_item};
@@ -183,6 +198,18 @@ item_id sequence::before_of(item_id item) const {
 const value* sequence::mark_at(item_id item) const {
     const run_entry& here = runs_[run_with(refer(item))];
     return here.kind == item_kind::mark ? &authors_[here.author].values[here.at] : nullptr;
+}
+
+void sequence::for_each_mark(
+    const std::function<void(item_id, std::span<const value>, std::uint32_t)>& visit) const {
+    std::uint32_t position = 0;
+    for (auto at = order_.first(); marks_ > 0 && at.leaf != none; at = order_.next(at)) {
+        const run_entry& here = runs_[order_.at(at)];
+        position += here.shown().points;
+        if (here.kind == item_kind::mark && !here.deleted)
+            visit(id_of({here.author, here.clock}), {&authors_[here.author].values[here.at], 2},
+                  position);
+    }
 }
 
 std::vector<sequence::placed_mark> sequence::marks_named(std::string_view name,

@@ -1,6 +1,7 @@
 #include "crdt/sequence/sequence_store.hpp"
 
 #include "base/check.hpp"
+#include "crdt/sequence/format_marks.hpp"
 
 #include <xxhash.h>
 
@@ -112,7 +113,8 @@ sequence_store::body& sequence_store::own() {
 }
 
 void sequence_store::insert_items(const insertion& what, author_id by, sequence_undo* undo,
-                                  std::vector<shown_change>& shown) {
+                                  shown_effect& effect) {
+    std::vector<shown_change>& shown = effect.changes.emplace();
     item_run run = placed(what, body_->items, by);
     std::uint64_t items = run.items();
     // An honest author names only what it has seen, and that is here.
@@ -121,12 +123,16 @@ void sequence_store::insert_items(const insertion& what, author_id by, sequence_
     if (undo != nullptr) undo->inserted = run.first;
     if (run.kind == item_kind::mark) {
         add(body_->order, hash_of_mark(run.first, run.values));
-        if (std::uint32_t points = body_->items.reach_of(run.first).points; points > 0)
+        if (body_->items.has_paired_marks()) {
+            if (!effect.is_wanted) return effect.changes.reset();
+            shown = shown_by(body_->items, {&run.first, 1}, marks_change::came);
+        } else if (std::uint32_t points = body_->items.reach_of(run.first).points; points > 0) {
             shown.push_back({body_->items.position_of(run.first).points,
                              0,
                              0,
                              points,
                              {{std::string(run.values[0].as_text().value_or("")), run.values[1]}}});
+        }
         return;
     }
     std::uint32_t position = body_->items.position_of(run.first).points;
@@ -136,10 +142,14 @@ void sequence_store::insert_items(const insertion& what, author_id by, sequence_
     add(body_->order, fresh.with);
     subtract(body_->order, fresh.without);
     shown.push_back({position, 0, count, 0, body_->items.formatted_anew(run.first)});
+    if (shown.back().attributes.empty() || !body_->items.has_paired_marks()) return;
+    if (!effect.is_wanted) return effect.changes.reset();
+    shown.back().attributes = formats_beginning_at(body_->items, position);
 }
 
-bool sequence_store::erase(const std::vector<item_range>& what, sequence_undo* undo,
-                           std::vector<shown_change>& shown) {
+void sequence_store::erase(const std::vector<item_range>& what, sequence_undo* undo,
+                           shown_effect& effect) {
+    std::vector<shown_change>& shown = effect.changes.emplace();
     body& mine = own();
     if (undo != nullptr) *undo = {mine.written, mine.order};
     std::vector<std::pair<std::uint32_t, item_range>> parts; // by position
@@ -147,9 +157,15 @@ bool sequence_store::erase(const std::vector<item_range>& what, sequence_undo* u
         parts.emplace_back(mine.items.position_of({part.author, part.first}).points, part);
     std::stable_sort(parts.begin(), parts.end(),
                      [](const auto& a, const auto& b) { return a.first < b.first; });
-    bool in_order = true; // else they do not fit one behind the other
+    bool in_order = true; // else parts that get new attributes overlap
     auto shown_end = [&] { return shown.empty() ? 0 : shown.back().at + shown.back().formatted; };
+    std::vector<item_id> marks; // among pairs they go last, so that one pass finds their effect
     for (const auto& [unused, range] : parts) {
+        const item_id item{range.author, range.first};
+        if (mine.items.has_paired_marks() && mine.items.mark_at(item) != nullptr) {
+            marks.push_back(item);
+            continue;
+        }
         mine.items.erase(range, [&](const item_range& part) {
             if (undo != nullptr) undo->erased.push_back(part);
             item_id first{part.author, part.first};
@@ -174,7 +190,19 @@ bool sequence_store::erase(const std::vector<item_range>& what, sequence_undo* u
             shown.back().erased += count;
         });
     }
-    return in_order;
+    std::ranges::sort(marks);
+    if (!marks.empty() && effect.is_wanted) {
+        std::vector<shown_change> formats = shown_by(mine.items, marks, marks_change::go);
+        in_order = in_order && (formats.empty() || shown.empty());
+        if (shown.empty()) shown = std::move(formats);
+    }
+    for (const item_id item : marks) {
+        mine.items.erase({item.author, item.clock, item.clock + 1}, [&](const item_range& part) {
+            if (undo != nullptr) undo->erased.push_back(part);
+            subtract(mine.order, hash_of_mark(item, {mine.items.mark_at(item), 2}));
+        });
+    }
+    if (!in_order || (!marks.empty() && !effect.is_wanted)) effect.changes.reset();
 }
 
 void sequence_store::take_back(sequence_undo&& undo) {

@@ -27,6 +27,14 @@ struct shown_change {
     bool operator==(const shown_change&) const = default;
 };
 
+// The visible effect of the last operation on a text or list.
+struct shown_effect {
+    // Finding the effect of a paired mark takes a pass over the text, so it is left out unless it is wanted.
+    bool is_wanted = true;
+    // Nothing if it was left out, or cannot be given in order.
+    std::optional<std::vector<shown_change>> changes = {};
+};
+
 // What an operation of an open transaction changed in a text or list, to take it back.
 struct sequence_undo {
     dot_set written;
@@ -55,20 +63,18 @@ public:
     [[nodiscard]] bool live() const { return !written().empty(); }
     [[nodiscard]] bool empty() const { return written().empty() && items().runs() == 0; }
 
-    // Applies an insertion under its dot, and appends its effect to `shown`. `undo` may be null if the
+    // Applies an insertion under its dot, and puts its effect into `shown`. `undo` may be null if the
     // operation will never be taken back.
     template <seen Seen>
     void insert(dot at, const insertion& what, const Seen& seen, sequence_undo* undo,
-                std::vector<shown_change>& shown) {
+                shown_effect& shown) {
         body& mine = own();
         if (undo != nullptr) *undo = {mine.written, mine.order};
         mine.written.write({at, {}}, seen);
         insert_items(what, author_of(at.replica), undo, shown);
     }
-    // Deletes items, and appends the effect to `shown`. False if `shown` cannot describe the effect, because
-    // parts that get new attributes overlap.
-    bool erase(const std::vector<item_range>& what, sequence_undo* undo,
-               std::vector<shown_change>& shown);
+    // Deletes items, and puts the effect into `shown`.
+    void erase(const std::vector<item_range>& what, sequence_undo* undo, shown_effect& shown);
     // Undoes an insertion or a deletion of an open transaction. Undo the newest first.
     void take_back(sequence_undo&& undo);
     // Drops the content of deleted items if it is large. Must not be called inside a transaction that deleted
@@ -117,7 +123,7 @@ private:
     [[nodiscard]] const body& content() const { return body_ ? *body_.get() : nothing(); }
     body& own();
     void insert_items(const insertion& what, author_id by, sequence_undo* undo,
-                      std::vector<shown_change>& shown);
+                      shown_effect& shown);
     void join_items(const sequence& other);
 
     counted_pointer<body> body_; // null: never written

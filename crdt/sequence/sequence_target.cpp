@@ -1,5 +1,7 @@
 #include "crdt/sequence/sequence_target.hpp"
 
+#include "crdt/sequence/format_change.hpp"
+#include "crdt/sequence/format_marks.hpp"
 #include "crdt/sequence/list_edits.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
 #include "crdt/sequence/text_difference.hpp"
@@ -55,14 +57,6 @@ item_run run_in(const sequence& in, std::uint32_t at, std::uint32_t extent::* me
     out.before = where.before;
     out.kind = kind;
     return out;
-}
-
-result<void> insert_mark(sequence_target& to, std::uint32_t at, std::string_view name,
-                         const value& content) {
-    std::array<value, 2> both = {value(name), content};
-    item_run mark = run_in(to.items(), at, &extent::points, item_kind::mark);
-    mark.values = both;
-    return to.insert(mark);
 }
 
 result<void> insert_among_items(sequence_target& to, text_index place,
@@ -292,30 +286,13 @@ result<void> format_text(sequence_target& to, text_index at, std::uint64_t count
     std::uint32_t first = in_points(part->first);
     std::uint32_t end = in_points(part->first + part->count);
 
-    value before;        // in force in front of the part
-    value behind;        // in force behind it
-    bool closed = false; // a mark behind the part says so already
-    std::vector<item_range> replaced;
-    for (const sequence::placed_mark& mark : to.items().marks_named(name)) {
-        if (mark.position > end) break;
-        behind = mark.content;
-        if (mark.position < first) before = mark.content;
-        if (mark.position == end) closed = true;
-        if (mark.position >= first && mark.position < end)
-            replaced.push_back({mark.item.author, mark.item.clock, mark.item.clock + 1});
-    }
-    if (!replaced.empty()) {
-        if (auto done = to.erase(replaced); !done) return done;
-    }
-    // An erased mark may be the end on which a concurrent format relies, so another one takes its place.
-    if (!closed && (behind != content || !replaced.empty())) {
-        if (auto done = insert_mark(to, end, name, behind); !done) return done;
-    }
-    if (before == content) return {};
-    return insert_mark(to, first, name, content);
+    return to.writes_paired_marks() || to.items().has_paired_marks()
+               ? write_format_pair(to, first, end, name, content)
+               : write_single_marks(to, first, end, name, content);
 }
 
 void for_each_text_part(const sequence& of, const std::function<bool(const text_part&)>& visit) {
+    open_formats open;
     text_attributes now;
     std::optional<text_part> last;
     bool goes_on = true;
@@ -326,11 +303,13 @@ void for_each_text_part(const sequence& of, const std::function<bool(const text_
     of.for_each_run([&](const item_run& run) {
         if (run.deleted || !goes_on) return;
         if (run.kind == item_kind::mark) {
-            std::string name(run.values[0].as_text().value_or(""));
-            if (run.values[1] == value()) {
-                now.erase(name);
+            const auto mark = format_mark::of(run.values);
+            if (!mark) return;
+            open.pass(*mark);
+            if (const value& content = open.value_of(mark->attribute); content == value()) {
+                now.erase(std::string(mark->attribute));
             } else {
-                now[name] = run.values[1];
+                now[std::string(mark->attribute)] = content;
             }
         } else if (run.kind == item_kind::element) {
             for (const value& each : run.values) begin_part({}, each);

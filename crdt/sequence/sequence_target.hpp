@@ -23,6 +23,8 @@ public:
     // Deletes the items with these ids.
     virtual result<void> erase(const std::vector<item_range>& items) = 0;
     virtual result<void> create() { return {}; } // the object, also if it is to hold nothing
+    // False where a reader may be of release 0.6.0: see format_marks.hpp.
+    [[nodiscard]] virtual bool writes_paired_marks() const { return true; }
 
     // Whether an object of this list holds anything that readers see.
     [[nodiscard]] virtual bool has_content(std::string_view /*object*/) const { return true; }

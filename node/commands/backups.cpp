@@ -342,15 +342,16 @@ int repair(const backups_command& args, object_store& store, wait_notice& waitin
 int print_expired(const backups_command& args, const expiry_report& r) {
     if (args.json) {
         json::array backups(r.backups.begin(), r.backups.end());
-        print_content(
-            to_text(json::object{{"backups", std::move(backups)},
-                                 {"area_backups", r.area_backups},
-                                 {"marked", r.marked},
-                                 {"marked_bytes", r.marked_bytes},
-                                 {"deleted", r.deleted},
-                                 {"deleted_bytes", r.deleted_bytes},
-                                 {"doubt", r.doubt.empty() ? json::value() : json::value(r.doubt)},
-                                 {"restorable_from", time_or_null(r.keeps_from_ms)}}));
+        print_content(to_text(
+            json::object{{"backups", std::move(backups)},
+                         {"area_backups", r.area_backups},
+                         {"attachments", json::array(r.attachments.begin(), r.attachments.end())},
+                         {"marked", r.marked},
+                         {"marked_bytes", r.marked_bytes},
+                         {"deleted", r.deleted},
+                         {"deleted_bytes", r.deleted_bytes},
+                         {"doubt", r.doubt.empty() ? json::value() : json::value(r.doubt)},
+                         {"restorable_from", time_or_null(r.keeps_from_ms)}}));
         return done;
     }
     if (!r.doubt.empty()) print_error("weft: " + r.doubt);
@@ -359,6 +360,8 @@ int print_expired(const backups_command& args, const expiry_report& r) {
         print_line("backup " + name + " " + (args.dry_run ? "would go" : "is gone"));
     if (r.area_backups > 0)
         print_line(counted(r.area_backups, "backup") + " of areas " + would + "deleted");
+    for (const std::string& sha256 : r.attachments)
+        print_line("attachment " + sha256 + " is no longer needed");
     if (r.deleted > 0)
         print_line(counted(r.deleted, "object") + ", " + size_text(r.deleted_bytes) + ", " + would +
                    "deleted");

@@ -1,3 +1,4 @@
+#include "base/plain_text.hpp"
 #include "json/text.hpp"
 #include "node/commands.hpp"
 #include "node/progress_line.hpp"
@@ -506,6 +507,13 @@ void print_status(const json::object& status, const json::object& checks) {
         lines.emplace_back("awaits",
                            "the state of its peers: this replica started empty, so reads miss "
                            "what is not here yet, and removes that find nothing are refused");
+    }
+    if (const json::value* held = status.if_contains("level_held_by");
+        held != nullptr && !held->as_array().empty()) {
+        std::string names;
+        for (const json::value& one : held->as_array()) add_quoted(names, plain(one));
+        lines.emplace_back("level",
+                           "8 waits for " + names + ", not known to run a release after 0.6.0");
     }
     auto warn = [&](std::string_view name, const char* text) {
         if (status.at(name).as_bool()) lines.emplace_back("WARNING", text);

@@ -1,11 +1,13 @@
 #include "recovery/archive/attachment_copy.hpp"
 
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/expiry.hpp"
 #include "recovery/archive/repository.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/member/engine_port.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 namespace weft {
 namespace {
@@ -41,23 +43,19 @@ void attachment_copy::run(std::function<void(result<void>)> done) {
 void attachment_copy::next() {
     auto member = member_.lock();
     if (!member || member->closed()) return;
+    if (!pass_begun_) pass_begun_ = member->now();
     if (entries_.empty() && !added_.empty()) {
         auto some = added_.extract(added_.begin());
         area_ = some.key();
+        are_entries_claimed_ = false;
         for (auto& [sha256, entry] : some.mapped()) entries_.push_back(std::move(entry));
     }
     if (entries_.empty() && !found_.empty()) return fetch_first();
     if (entries_.empty() && !stranded_.empty()) return find_stranded();
-    if (entries_.empty()) return unread_.empty() ? end({}) : read_entries(*member);
-    auto there = there_.find(area_);
-    if (there == there_.end()) {
-        return on_store<std::set<std::string>>(
-            [](object_store&, object_store& area) { return attachment_objects(area); },
-            [this](std::set<std::string> names) {
-                there_[area_] = std::move(names);
-                next();
-            });
-    }
+    if (entries_.empty() && unread_.empty() && !repeats_pass(member->now())) return end({});
+    if (entries_.empty()) return read_entries(*member);
+    if (!are_entries_claimed_) return claim_entries();
+    const auto there = there_.find(area_);
     auto is_here = [&](const attachment_entry& one) {
         for (std::size_t i = 0; i < one.parts.size(); ++i) {
             if (!member->has_part(one.part(area_, i)) &&
@@ -79,9 +77,52 @@ void attachment_copy::next() {
     next();
 }
 
+// A backup needs its files only once its manifest is there. So those that a long pass has copied first may
+// have expired by its end.
+bool attachment_copy::repeats_pass(instant now) {
+    const bool was_long = std::cmp_greater(now.ms_since(*pass_begun_), expiry_wait_ms / 2);
+    if (is_of_archive || !was_long || !std::exchange(has_uploaded_, false)) return false;
+    pass_begun_ = now;
+    lacking_ = 0;
+    unread_ = whole_areas_;
+    return true;
+}
+
+// An object may be marked as expired, or gone since the listing. So it counts as there only if it is found
+// after its mark was removed.
+void attachment_copy::claim_entries() {
+    constexpr std::size_t looked_up_max = 100; // for more, a listing is cheaper
+    std::set<std::string> names;
+    for (const attachment_entry& one : entries_) names.insert_range(objects_of_attachment(one));
+    std::vector<std::string> trusted;
+    if (const auto there = there_.find(area_); there != there_.end()) {
+        std::ranges::copy_if(names, std::back_inserter(trusted),
+                             [&](const std::string& one) { return there->second.contains(one); });
+        for (const std::string& one : trusted) there->second.erase(one);
+        if (trusted.size() > looked_up_max) there_.erase(there);
+    }
+    on_store<std::set<std::string>>(
+        [names = std::move(names), trusted = std::move(trusted), lists = !there_.contains(area_)](
+            object_store&, object_store& area) -> result<std::set<std::string>> {
+            if (auto done = unmark_objects(area, names); !done) return fail(done.error());
+            if (lists) return attachment_objects(area);
+            std::set<std::string> found;
+            for (const std::string& one : trusted) {
+                if (area.get(one, 0, 1)) found.insert(one); // else it is stored again
+            }
+            return found;
+        },
+        [this](std::set<std::string> found) {
+            there_[area_].merge(found);
+            are_entries_claimed_ = true;
+            next();
+        });
+}
+
 // An area that cannot be opened is the business of those who copy its changes.
 void attachment_copy::read_entries(engine_port& member) {
     area_ = unread_.extract(unread_.begin()).value();
+    are_entries_claimed_ = false;
     auto opened = area_.empty() ? nullptr : member.open_area(area_).value_or(nullptr);
     if (area_.empty() || opened) {
         (opened ? engine_port::of(*opened) : member).with_state([this](locked_state& locked) {
@@ -184,6 +225,7 @@ void attachment_copy::copy_part(const part_id& part) {
             [copy = self.get(), name, size = part.size](bool is_new) {
                 copy->there_.at(copy->area_).insert(name);
                 if (is_new) copy->on_stored(size);
+                copy->has_uploaded_ = copy->has_uploaded_ || is_new;
                 copy->copy_first();
             });
     });

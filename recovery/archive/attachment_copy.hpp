@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -24,7 +25,10 @@ public:
                     worker& work)
         : member_(member), whole_(std::move(whole)), work_(work) {}
 
-    void add_all_of(const std::string& area) { unread_.insert(area); }
+    void add_all_of(const std::string& area) {
+        unread_.insert(area);
+        whole_areas_.insert(area);
+    }
     void add(attachment_entries some) {
         for (auto& [area, entries] : some) added_[area].merge(entries);
     }
@@ -50,6 +54,8 @@ private:
                   std::function<void(Outcome)> then);
     void next();
     void read_entries(engine_port& member);
+    [[nodiscard]] bool repeats_pass(instant now);
+    void claim_entries();
     void find_stranded();
     void fetch_first();
     void copy_first();
@@ -61,11 +67,15 @@ private:
     std::shared_ptr<object_store> whole_;
     worker& work_;
     std::function<void(result<void>)> done_;
-    std::set<std::string> unread_; // areas
+    std::set<std::string> unread_;      // areas
+    std::set<std::string> whole_areas_; // all that were ever in `unread_`
+    std::optional<instant> pass_begun_;
+    bool has_uploaded_ = false; // in this pass
     attachment_entries added_;
     std::map<std::string, std::set<std::string>> there_; // by area, once it was listed
     std::string area_;
-    std::deque<attachment_entry> entries_;              // of `area_`, still to be copied
+    std::deque<attachment_entry> entries_; // of `area_`, still to be copied
+    bool are_entries_claimed_ = false;
     std::map<std::string, std::set<part_id>> stranded_; // by area
     std::set<part_id> found_;                           // of those, in the repository
     std::uint64_t lacking_ = 0;

@@ -5,7 +5,6 @@
 namespace weft {
 namespace {
 
-constexpr std::string_view attachment_objects_prefix = "attachments/";
 constexpr std::string_view archived_parts_prefix = "attachments/parts/";
 constexpr std::size_t list_hash_digits = 16;
 
@@ -26,6 +25,12 @@ std::string object_of_part(const sha256_digest& hash) {
 std::string object_of_list(const attachment_entry& entry) {
     return std::string(archived_lists_prefix) + entry.sha256 + "-" +
            to_hex(sha256_of(encode_parts(entry))).substr(0, list_hash_digits);
+}
+
+std::vector<std::string> objects_of_attachment(const attachment_entry& entry) {
+    std::vector out{object_of_list(entry)};
+    for (const sha256_digest& one : entry.parts) out.push_back(object_of_part(one));
+    return out;
 }
 
 result<std::set<std::string>> attachment_objects(object_store& store) {

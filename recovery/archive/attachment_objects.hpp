@@ -5,16 +5,20 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
-// Where the repository of an area keeps attachments: docs/internals/formats.md, "Repository". Nothing deletes
-// these objects. Each `store` here is that of one area, and calls block.
+// Where the repository of an area keeps attachments: docs/internals/formats.md, "Repository". Each `store`
+// here is that of one area, and calls block.
 namespace weft {
 
+inline constexpr std::string_view attachment_objects_prefix = "attachments/";
 inline constexpr std::string_view archived_lists_prefix = "attachments/files/";
 
 [[nodiscard]] std::string object_of_part(const sha256_digest& hash);
 // The list of an attachment's parts. It is written after all of them.
 [[nodiscard]] std::string object_of_list(const attachment_entry& entry);
+// The list and all parts.
+[[nodiscard]] std::vector<std::string> objects_of_attachment(const attachment_entry& entry);
 
 // The names of all such objects.
 [[nodiscard]] result<std::set<std::string>> attachment_objects(object_store& store);

@@ -4,6 +4,8 @@
 #include "recovery/archive/age.hpp"
 #include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/attachment_expiry.hpp"
+#include "recovery/archive/attachment_objects.hpp"
 #include "recovery/archive/foreign_objects.hpp"
 #include "recovery/archive/merge.hpp"
 #include "recovery/archive/parcel_store.hpp"
@@ -26,14 +28,20 @@ struct expiry_mark {
     std::string mark;
     std::uint64_t at_ms = 0;
 };
+// With the name of the object that it marks.
+std::optional<std::pair<std::string, expiry_mark>> read_mark(const std::string& mark) {
+    const std::string_view rest = std::string_view(mark).substr(expired_prefix.size());
+    const auto at = parse_hex(rest.substr(0, 16));
+    if (!at || rest.size() <= 17) return std::nullopt;
+    return std::pair(std::string(rest.substr(17)), expiry_mark{mark, *at});
+}
+
 result<std::map<std::string, expiry_mark>> marks_in(object_store& store) {
     auto all = store.list(expired_prefix);
     if (!all) return fail(all.error());
     std::map<std::string, expiry_mark> out;
     for (const stored_object& one : *all) {
-        std::string_view rest = std::string_view(one.name).substr(expired_prefix.size());
-        auto at = parse_hex(rest.substr(0, 16));
-        if (at && rest.size() > 17) out.emplace(rest.substr(17), expiry_mark{one.name, *at});
+        if (auto marked = read_mark(one.name)) out.insert(std::move(*marked));
     }
     return out;
 }
@@ -46,6 +54,7 @@ struct needed {
     version_vector runs_from; // runs after this vector stay
     bool all_runs = true;     // all runs stay, whatever `runs_from` is
     std::uint64_t marks_from = 0;
+    std::set<std::string> unneeded_attachments; // all other objects of attachments stay
 
     [[nodiscard]] bool covers(const std::string& name) const {
         if (names.contains(name)) return true;
@@ -57,7 +66,16 @@ struct needed {
                    });
         }
         if (auto marks = parse_mark_batch_name(name)) return marks->last_ms >= marks_from;
-        return !name.starts_with(states_prefix);
+        return !name.starts_with(states_prefix) && !unneeded_attachments.contains(name);
+    }
+
+    // Once all else is known.
+    result<void> find_attachments(archive_reader& archive, const std::vector<listed_backup>& all) {
+        auto found = unneeded_attachment_objects(
+            archive, all, [this](const std::string& pack) { return covers(pack); });
+        if (!found) return fail(found.error());
+        unneeded_attachments = std::move(*found);
+        return {};
     }
 };
 
@@ -90,6 +108,13 @@ judged_time judge_time(const object_store& store, const std::vector<std::uint64_
     return out;
 }
 
+// A file may be attached again while a sweep goes on.
+bool was_unmarked(object_store& store, const std::string& name, const expiry_mark& marked) {
+    if (!name.starts_with(attachment_objects_prefix)) return false;
+    const auto there = store.get(marked.mark, 0, 1);
+    return !there && there.error().code == errc::not_found;
+}
+
 // Marks the objects that nothing needs. Deletes those that were marked long ago. A mark whose time cannot be
 // right was made by a wrong clock: it is made anew.
 result<void> sweep(object_store& store, const needed& stays, const repository_about& about,
@@ -97,8 +122,8 @@ result<void> sweep(object_store& store, const needed& stays, const repository_ab
     auto marks = marks_in(store);
     if (!marks) return fail(marks.error());
     std::vector<stored_object> all;
-    for (std::string_view prefix :
-         {marks_prefix, runs_prefix, states_prefix}) { // so they are sorted
+    for (std::string_view prefix : {attachment_objects_prefix, marks_prefix, runs_prefix,
+                                    states_prefix}) { // so they are sorted
         auto some = store.list(prefix);
         if (!some) return fail(some.error());
         std::ranges::move(*some, std::back_inserter(all));
@@ -113,10 +138,15 @@ result<void> sweep(object_store& store, const needed& stays, const repository_ab
         bool is_marked = marked != marks->end();
         std::uint64_t at_ms = is_marked ? marked->second.at_ms : 0;
         bool is_dated = at_ms >= about.made_ms && at_ms <= now_ms + expiry_wait_ms;
+        if (stays.unneeded_attachments.contains(one.name) &&
+            one.name.starts_with(archived_lists_prefix))
+            out.attachments.push_back(
+                one.name.substr(archived_lists_prefix.size(), 2 * sizeof(sha256_digest)));
         if (stays.covers(one.name)) {
             if (!is_marked || dry_run) continue;
             if (auto removed = store.remove(marked->second.mark); !removed) return removed;
         } else if (is_marked && is_dated && at_ms + expiry_wait_ms <= now_ms) {
+            if (was_unmarked(store, one.name, marked->second)) continue;
             ++out.deleted;
             out.deleted_bytes += one.size_bytes;
             if (dry_run) continue;
@@ -207,6 +237,17 @@ result<std::set<std::string>> marked_objects(object_store& store) {
     return out;
 }
 
+result<void> unmark_objects(object_store& store, const std::set<std::string>& names) {
+    const auto all = store.list(expired_prefix);
+    if (!all) return fail(all.error());
+    for (const stored_object& one : *all) { // several callers may have marked one object
+        const auto marked = read_mark(one.name);
+        if (!marked || !names.contains(marked->first)) continue;
+        if (auto removed = store.remove(one.name); !removed) return removed;
+    }
+    return {};
+}
+
 namespace {
 
 // Deletes a backup in the repository of one area, or of the common one.
@@ -241,7 +282,9 @@ result<expiry_report> delete_one(object_store& store, const std::string& name,
     if (archive->damaged().size() > (readable ? 0U : 1U))
         return out;            // what others need is not known
     if (!now.sure) return out; // a later call marks what it held
-    if (auto swept = sweep(store, needed_by(all), archive->about(), now.now_ms, false, out); !swept)
+    needed stays = needed_by(all);
+    (void)stays.find_attachments(*archive, all); // after an error all of them stay
+    if (auto swept = sweep(store, stays, archive->about(), now.now_ms, false, out); !swept)
         return fail(swept.error());
     return out;
 }
@@ -353,6 +396,13 @@ result<std::vector<listed_backup>> expire_one(object_store& store, archive_reade
         stays.marks_from = one->what.moment.wall_ms;
     }
     pass_ended_runs(archive, rule.keep_from_ms, stays.runs_from);
+    if (const auto found = stays.find_attachments(archive, all); !found) {
+        const error& why = found.error();
+        if (why.code != errc::forbidden) // which is the answer from deep storage
+            return fail(why.code, store.place() + ": nothing was deleted, for it is not known " +
+                                      "which attachments are needed: " + why.detail);
+        out.doubt += (out.doubt.empty() ? "" : "; ") + ("all attachments stay: " + why.detail);
+    }
     out.keeps_from_ms = std::max(out.keeps_from_ms, stays.marks_from);
     std::reverse(gone.begin(), gone.end()); // each before the one that it builds on
     for (const listed_backup& one : gone) {
@@ -394,6 +444,8 @@ void add_area(const expiry_report& area, expiry_report& sum) {
     sum.marked_bytes += area.marked_bytes;
     sum.deleted += area.deleted;
     sum.deleted_bytes += area.deleted_bytes;
+    sum.attachments.append_range(area.attachments);
+    if (sum.doubt.empty()) sum.doubt = area.doubt;
 }
 
 // A list is written just before its manifest, so a young one stays without it.

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,8 +24,10 @@ struct expiry_report {
     std::uint64_t marked_bytes = 0;
     std::uint64_t deleted = 0;
     std::uint64_t deleted_bytes = 0;
+    std::vector<std::string>
+        attachments; // the SHA-256 of the files among the marked and deleted objects
     std::uint64_t keeps_from_ms = 0; // the oldest moment that can still be restored; 0: as before
-    std::string doubt;               // why this machine's clock was not trusted; empty if it was
+    std::string doubt; // why more stays than was asked for, such as a wrong clock; or empty
 };
 
 // In both functions below, `now_ms` is the time by this machine's clock. If the store has a clock of its own,
@@ -39,8 +42,9 @@ struct expiry_report {
                                                   const std::string& area = {});
 
 // Keeps each moment of the last `keep_ms` and the newest `keep_full` full backups, with all that they need.
-// Without `keep_ms`, keeps each moment since the oldest of these backups. Everything else expires. not_found
-// if there is no repository, or if something that should stay is missing already; then nothing is deleted.
+// Without `keep_ms`, keeps each moment since the oldest of these backups. Everything else expires, also
+// the attachments that no such moment has. not_found if there is no repository, or if something that should
+// stay is missing already; then nothing is deleted.
 // Each area expires in the same way, and a backup that stays keeps the backups of its areas. An area in which
 // something is missing is left as it is, and its error is returned at the end.
 [[nodiscard]] result<expiry_report> expire(object_store& store,
@@ -50,5 +54,7 @@ struct expiry_report {
 
 // The names of marked objects.
 [[nodiscard]] result<std::set<std::string>> marked_objects(object_store& store);
+// Removes the marks of these objects. Those that are still there then stay for `expiry_wait_ms` at least.
+[[nodiscard]] result<void> unmark_objects(object_store& store, const std::set<std::string>& names);
 
 } // namespace weft

@@ -92,6 +92,7 @@ plan_collecting(const keyspace& state, std::uint64_t now_ms, const collect_optio
 
 // Inside of a transaction. An entry that was attached again since the plan must not be forgotten.
 result<void> write_collecting(core& open, std::span<const catalogue_write> writes) {
+    open.level.note_collected();
     std::set<std::string> current;
     for (const catalogue_write& one : writes) {
         if (find_attachment_entry(open.state(), one.fields.front()))

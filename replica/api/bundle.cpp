@@ -7,6 +7,7 @@
 #include "replica/core.hpp"
 #include "replica/resets/log_search.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/area_level.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/vector_codec.hpp"
 
@@ -20,6 +21,7 @@ namespace {
 
 constexpr std::string_view bundle_mark = "weftbndl"; // before each frame
 constexpr std::uint8_t bundle_format = 1;
+constexpr std::uint8_t raised_bundle_format = 2; // the same layout, which 0.6.0 refuses
 constexpr std::string_view held_ending = ".bundle";
 // How often kept bundles are tried again: a link may bring what they wait for.
 constexpr std::int64_t kept_poll_ms = 1'000;
@@ -27,10 +29,12 @@ constexpr std::size_t log_slice_bytes = 1U << 20U; // of the log, read at a time
 
 result<bundle_content> decode(const shared_bytes& body) {
     byte_reader in(body.view);
-    if (std::uint8_t format = in.u8(); in.good() && format != bundle_format)
+    const std::uint8_t format = in.u8();
+    if (in.good() && format != bundle_format && format != raised_bundle_format)
         return fail(errc::incompatible, "a bundle of format " + std::to_string(format) +
                                             ", which a later release wrote");
     bundle_content out;
+    out.is_raised = format == raised_bundle_format;
     out.cluster = in.text(limits::name_bytes_max);
     out.cluster_id = in.u64();
     out.member = in.text(limits::name_bytes_max);
@@ -61,7 +65,7 @@ version_vector bundle_content::upto() const {
 
 bytes encode_bundle(const bundle_content& what) {
     byte_writer out;
-    out.u8(bundle_format);
+    out.u8(what.is_raised ? raised_bundle_format : bundle_format);
     out.text(what.cluster);
     out.u64(what.cluster_id);
     out.text(what.member);
@@ -157,6 +161,7 @@ private:
             if (bytes_ >= bytes_max_) break;
         }
         here.with_core([&](core& c) {
+            made_.is_raised = is_raised(c.state());
             for (const shared_bytes& run : *runs) {
                 if (auto header = read_run_header(run.view))
                     c.data.ids.note_sent({header->origin, header->end - 1}, {});

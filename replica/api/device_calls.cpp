@@ -162,8 +162,13 @@ result<replica::invited> replica::add_device(std::string_view name, device_setti
             out.addresses = addresses_of_listeners(*door, c.links.addresses.own());
         if (auto good = check_addresses(*door, out.addresses); !good) return fail(good.error());
         out.token = new_device_token(common->environment().random);
-        return std::vector{write_of_device(
-            {out.name, sha256_hex(out.token), out.settings, common->wall_ms(), c.name()})};
+        const std::string token_hash = sha256_hex(out.token);
+        std::vector writes{
+            write_of_device({out.name, token_hash, out.settings, common->wall_ms(), c.name()})};
+        // A member of 0.6.0 would not record that the device is old.
+        if (c.common->old_readers.current()->members.empty())
+            writes.push_back(write_of_device_level(token_hash, format_level));
+        return writes;
     });
     if (!made) return fail(made.error());
     return invited{text_of_invitation(out), out.addresses, *made};

@@ -3,6 +3,7 @@
 #include "crdt/sequence/list_edits.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/history/undo_plan.hpp"
+#include "replica/state/area_level.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
 
@@ -27,6 +28,12 @@ public:
         byte_writer out;
         encode_insertion(out, placed, goes_on(*items_, placed));
         return write(action::insert, out.view());
+    }
+    [[nodiscard]] bool writes_paired_marks() const override {
+        bool out = false;
+        (void)all_.read(
+            [&](const state_view& now) { out = now.may_raise_level || is_raised(now.objects); });
+        return out;
     }
     result<void> create() override { return there_ ? result<void>() : insert({}); }
     result<void> erase(const std::vector<item_range>& ranges) override {

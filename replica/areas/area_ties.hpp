@@ -53,6 +53,7 @@ struct core_glance {
     std::uint64_t member_news = 0; // membership::news
     std::uint64_t format_news = 0; // member_formats::revision
     std::uint64_t rule_news = 0;   // rule_keeper::news
+    std::uint64_t level_news = 0;  // old_readers::news
     std::uint64_t area_givers = 0; // as in initial_sync
     bool is_removed = false;
     bool takes_changes = true;

@@ -2,6 +2,7 @@
 
 #include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
+#include "crdt/sequence/format_marks.hpp"
 #include "crdt/yjs/field_names.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/state/keyspace.hpp"
@@ -30,28 +31,49 @@ struct deleted_remains::unused_formats {
             item_id item;
             std::size_t size = 0;
         };
-        std::map<value, mark> pending; // since the last character, by name
-        std::set<value> in_force;      // the names that have a value before those
-        const auto add = [&](const value& name, const mark& one) {
+        const auto add = [&](const mark& one) {
             marks.push_back({one.item.author, one.item.clock, one.item.clock + 1});
             size += one.size;
-            if (in_force.erase(name) > 0) ends.push_back({items.gap_behind(one.item), name});
         };
+        std::map<std::string_view, mark> pending; // single marks that no character has used yet
+        std::set<std::string_view> in_force;      // the names that have a value before those
+        const auto add_single = [&](std::string_view name, const mark& one) {
+            add(one);
+            if (in_force.erase(name) > 0) ends.push_back({items.gap_behind(one.item), value(name)});
+        };
+        open_formats open;
+        std::set<std::string_view> passed; // the names of the marks since the last character
+        std::multimap<pair_name, mark> paired;
+        std::set<pair_name> used;
         items.for_each_run([&](const item_run& run) {
             if (run.deleted) return;
             if (run.kind != item_kind::mark) {
-                for (const auto& [name, one] : std::exchange(pending, {})) in_force.insert(name);
+                for (const std::string_view name : std::exchange(passed, {})) {
+                    if (const auto pair = open.deciding_pair(name)) {
+                        used.insert(*pair);
+                    } else if (pending.erase(name) > 0) {
+                        in_force.insert(name);
+                    }
+                }
                 return;
             }
-            const value& name = run.values[0];
-            if (const auto replaced = pending.extract(name)) add(name, replaced.mapped());
+            const auto read = format_mark::of(run.values);
+            const mark here{run.first, run.values[1].content_bytes()};
+            if (!read) return add(here);
+            open.pass(*read);
+            const std::string_view name = *passed.insert(read->attribute).first;
+            if (run.is_paired_mark()) return (void)paired.emplace(read->pair, here);
+            if (const auto replaced = pending.extract(name)) add_single(name, replaced.mapped());
             if (run.values[1] == value()) {
                 in_force.erase(name);
             } else {
-                pending[name] = {run.first, run.values[1].content_bytes()};
+                pending[name] = here;
             }
         });
-        for (const auto& [name, one] : pending) add(name, one);
+        for (const auto& [name, one] : pending) add_single(name, one);
+        for (const auto& [pair, one] : paired) {
+            if (!used.contains(pair)) add(one);
+        }
     }
 
     [[nodiscard]] bool erase_in(replica& area) const {

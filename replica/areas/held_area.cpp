@@ -40,6 +40,7 @@ core_glance glance_at(const core& decisions) {
                 why->refusal == device_refusal::paused || why->refusal == device_refusal::unknown;
         out.format_news = decisions.basics.formats.revision();
         out.rule_news = decisions.common->rule_keeper.news();
+        out.level_news = decisions.common->old_readers.news();
         out.area_givers = decisions.data.initial_sync.area_givers();
         out.is_removed = decisions.links.membership.knows_removal();
         out.clock = decisions.links.expiry.clock();

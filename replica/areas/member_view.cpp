@@ -56,6 +56,7 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
     out.distant = c.links.expiry.distant_members();
     out.clock = c.links.expiry.clock();
     out.start_number = c.start_number();
+    out.blockers = c.common->old_readers.current();
     return out;
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/cluster/level_blockers.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/links/expiry.hpp"
 #include "replica/links/handshake.hpp"
@@ -34,6 +35,7 @@ struct member_circle {
         false; // this full member is new, and another one may have areas that it lacks
     // The partial members that have offered all their areas. It grows in place, on the loop.
     std::shared_ptr<const std::set<std::string>> offered;
+    std::shared_ptr<const level_blockers> blockers; // null until they are known
 
     bool operator==(const member_circle&) const = default;
 };

@@ -274,7 +274,8 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     std::string token_hash = sha256_hex(hello.token);
     auto settings = find_settings(hello.name, token_hash);
     if (!settings) return fail(settings.error());
-    if (const auto level = level_of_peer(hello); !level) return fail(level.error());
+    const auto level = level_of_peer(hello);
+    if (!level) return fail(level.error());
     instant now = member_.now();
     known_device& device = known_[hello.name];
     if (!device.account)
@@ -325,13 +326,18 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     one.nonce = hello.process_nonce;
     one.heard = now;
     count([](device_totals& all) { ++all.linked; });
-    member_.with_core([&](core& c) { rules_.hear(c, hello, one.token_hash); });
+    bool has_new_level = false;
+    member_.with_core([&](core& c) {
+        rules_.hear(c, hello, one.token_hash);
+        has_new_level = c.common->old_readers.hear_device(one.token_hash, *level);
+    });
     look_at_member();
     channels_.add_link(id, one.url, device.account);
     member_.environment().events.on(
         {severity::info, "device.linked", hello.name + " (" + one.url + ")"});
     greet(id, hello);
     attachments_.add_device(id, device.account, [this, id] { return links_.line(id); });
+    if (has_new_level) member_.happened(woken{});
     return {};
 }
 

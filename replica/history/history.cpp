@@ -417,6 +417,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
         for (const auto& e : change.dependencies) seen.advance(e.replica, e.counter);
         std::optional<object_changes> notified;
         if (notifies) notified = subscribers_.notify(step_, change, run.header, from.who.member);
+        state_.want_shown(notified.has_value());
         std::size_t entry = 0;             // of `said`
         std::optional<bool> is_concurrent; // found out only where it matters
         for (dot at{run.header.origin, change.first}; at.counter < change.end; ++at.counter) {

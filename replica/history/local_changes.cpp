@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/state/area_level.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/state/operation_checks.hpp"
@@ -44,6 +45,13 @@ result<void> check_edit(const operation& op, author_id author) {
     }
     if (in.good() && in.at_end()) return {};
     return fail(errc::invalid_argument, "an edit that does not decode: " + in.problem());
+}
+
+bool inserts_paired_mark(const operation& op) {
+    const byte_view edit = op.argument.as_binary().value_or(byte_view());
+    if (op.type.kind != type_kind::text || !inserts_mark(edit)) return false;
+    byte_reader in(edit);
+    return decode_insertion(in, {}).run.is_paired_mark();
 }
 
 // A write of a register in a map, at any depth.
@@ -208,6 +216,11 @@ result<void> local_changes::apply(operation&& op) {
         return fail(good.error().code, where() + good.error().detail);
     if (op.what == action::retract && op.type.kind == type_kind::map && op.path.size() == 1)
         return remove_seen(op.path.front());
+    // A device has seen the level, or writes its own change again. Its member then raises the area.
+    if (op.what == action::insert && !device_.is_one && inserts_paired_mark(op)) [[unlikely]] {
+        if (auto raised = raise_level(); !raised)
+            return fail(raised.error().code, where() + raised.error().detail);
+    }
     if (arbiter_.conflicts().guards_writes() && adds_state(op.what)) [[unlikely]] {
         if (auto may = check_decidable(op); !may) return may;
         if (auto removed = remove_ruled_out(op); !removed) return removed;
@@ -488,6 +501,17 @@ result<void> local_changes::write_reserved(std::string_view key, const catalogue
     op.what = what.content ? action::write : action::remove;
     if (what.content) op.argument = *what.content;
     return apply_reserved(std::move(op));
+}
+
+result<void> local_changes::raise_level() {
+    if (history_.own().has_pending()) history_.apply_pending();
+    if (is_raised(history_.objects())) return {};
+    if (!may_raise_level_) {
+        return fail(errc::incompatible,
+                    "its formats need format level 8, and a member or device that may run 0.6.0 "
+                    "holds this area back. Upgrade those that 'weft status' names");
+    }
+    return write_reserved(level_key, {{}, value(std::int64_t{format_level})});
 }
 
 result<void> local_changes::apply_reserved(operation&& op) {

@@ -60,6 +60,11 @@ public:
     // In the open change, below a key of weft's own.
     [[nodiscard]] result<void> write_reserved(std::string_view key, const catalogue_write& what);
     [[nodiscard]] result<void> apply_reserved(operation&& op);
+    // Whether all that read this area are known to read `format_level`.
+    void allow_raising(bool allows) { may_raise_level_ = allows; }
+    [[nodiscard]] bool may_raise_level() const { return may_raise_level_; }
+    // In the open change, unless the area has that level. incompatible if it may not rise.
+    [[nodiscard]] result<void> raise_level();
     // In the open change, whether the objects are hidden or not.
     [[nodiscard]] result<void> remove_expired(std::string_view key);
     [[nodiscard]] result<void> remove_moment(std::string_view key);
@@ -158,6 +163,7 @@ private:
     std::set<std::vector<std::string>> unlisted_;
     owed_start_mark start_mark_;
     bool writes_reserved_ = false;
+    bool may_raise_level_ = false;
     bool removes_fragment_ = false;
     bool carries_later_ = false; // the write that is being prepared: open_change::carry_later
     bool ends_expired_ = false;  // such a remove is not kept, whatever rules say

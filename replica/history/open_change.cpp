@@ -118,6 +118,7 @@ contested open_change::apply(const operation& op, keyspace& state, const version
     WEFT_CHECK(op.moment <= 0);
     if (lists_) list(op);
     run_.add(op);
+    state.want_shown(lists_);
     contested out = state.apply(op, {self_, next_counter_++}, stamp_, applied, &undo_);
     if (lists_ && (op.what == action::insert || op.what == action::erase))
         list_.back().shown = state.shown();

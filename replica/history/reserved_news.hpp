@@ -66,7 +66,8 @@ private:
         constexpr std::size_t noted_max = 1'000;
         const bool names_one = op.path.front() == access_key &&
                                ((op.path.size() == 4 && op.path[1] == devices_field) ||
-                                (op.path.size() == 3 && op.path[1] == revoked_devices_field));
+                                (op.path.size() == 3 && (op.path[1] == revoked_devices_field ||
+                                                         op.path[1] == device_levels_field)));
         if (!devices_ || !names_one || devices_->size() == noted_max) return devices_.reset();
         devices_->emplace(op.path.back());
     }

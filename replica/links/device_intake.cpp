@@ -111,7 +111,7 @@ std::vector<std::pair<session_id, replica_id>> device_intake::tick() {
 
 std::optional<replica_id> device_intake::take_some(session& s, inflow& from) {
     device_account& account = *s.device;
-    if (s.forked || !account.held_up.empty()) drop_queue(s, from);
+    if (s.forked || s.greeting.is_too_old || !account.held_up.empty()) drop_queue(s, from);
     for (std::uint64_t until_bytes = s.flow.taken_bytes + step_bytes_max; !from.frames.empty();) {
         instant turn = std::max(account.written.free_from(), step_.now);
         if (s.stands_still() || forks_.mends())

@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "replica/links/device_gate.hpp"
+#include "replica/state/area_level.hpp"
 
 #include <algorithm>
 
@@ -187,6 +188,11 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     s.greeting.features = hello.features;
     s.greeting.claimed_id = hello.id;
     s.greeting.reads = *level;
+    std::map<std::string, error>& waits = s.device->waits;
+    if (const auto told = waits.find(options_.area);
+        told != waits.end() && told->second.code == errc::incompatible)
+        waits.erase(told);
+    check_level(s);
     s.greeting.their_start = s.their_applied = s.known = vector_of(hello.applied);
     s.greeting.our_start = history_.applied();
     await_backlog(s);
@@ -212,6 +218,16 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     table_.send(s, interest_message{false, {}, history_.applied()});
     next_acks_ = std::min(next_acks_, step_.now.after_ms(limits::ack_delay_ms));
     return {};
+}
+
+// Only this area stops, and the device keeps its changes.
+void device_sessions::check_level(session& s) {
+    const auto reads =
+        check_reads_area(history_.objects(), options_.area, s.name, s.greeting.reads);
+    if (reads) return;
+    s.device->waits[options_.area] = *(s.blocked = reads.error());
+    if (!std::exchange(s.greeting.is_too_old, true))
+        step_.report_rate_limited(severity::warning, "device.waits", s.name, s.blocked->detail);
 }
 
 // After a rollback, only a device may have the end of this replica's history. Its word changes nothing here.
@@ -376,7 +392,7 @@ void device_sessions::note_what_is_lacked(session& s) {
             waits.erase(told);
         return;
     }
-    if (s.forked || intake_.has_work_for(s.id)) return;
+    if (s.forked || s.greeting.is_too_old || intake_.has_work_for(s.id)) return;
     instant is_sure =
         std::max({s.opened, s.flow.last_run_at, s.flow.backlog_until}).after_ms(lacked_ms);
     if (step_.now < is_sure) {
@@ -405,6 +421,7 @@ void device_sessions::look_at(session& s, bool acknowledges) {
     if (!s.open) return;
     // The device opens another channel, and finds our floor in its Hello.
     if (table_.stalled(s) || giver_.left_behind(s)) return drop(s.id);
+    check_level(s);
     check_for_reused_dots(s);
     check_for_doubles(s);
     if (!s.fork.would_double) giver_.serve_difference(s);

@@ -80,6 +80,7 @@ private:
     void stop_for_fork(session& s);
     void tell_of_forks(session& s, const std::vector<replica_id>& origins);
     void note_what_is_lacked(session& s);
+    void check_level(session& s);
     void check_for_reused_dots(session& s);
     void check_for_doubles(session& s);
     void await_backlog(const session& s);

@@ -1,6 +1,7 @@
 #include "replica/links/handshake.hpp"
 
 #include "base/limits.hpp"
+#include "replica/state/area_level.hpp"
 
 #include <algorithm>
 
@@ -221,6 +222,9 @@ void handshake::on_hello(session& s, const hello_message& hello) {
     if (leads_elsewhere(s, hello)) return;
     const auto level = level_of_peer(hello);
     if (!level) return refuse(s, level.error());
+    if (auto reads = check_reads_area(history_.objects(), options_.area, hello.name, *level);
+        !reads)
+        return refuse(s, reads.error());
     s.greeting.reads = *level;
     if (removals_.keeps_out(hello.name, hello.id, hello.rights)) {
         greet(s);

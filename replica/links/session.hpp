@@ -46,6 +46,7 @@ struct session_greeting {
     std::uint64_t rules_revision = 0;
     std::uint64_t features = 0;         // what it can do that others may lack
     std::uint32_t reads = format_level; // the format level that its release reads
+    bool is_too_old = false;            // it is a device, and the area needs a higher level
     bool joins = false;             // it looks for a cluster to join, and had no list of members
     member_settings states;         // of itself, for its entry in the list of members
     std::vector<replica_id> rights; // its earlier ids whose rights on bounded counters it spends
@@ -292,7 +293,9 @@ struct session {
     [[nodiscard]] bool is_full() const { return has(feature_full); }
     [[nodiscard]] bool is_partial() const { return !is_full(); }
     // While the two may have different histories, no run and no state passes, and no Ack counts.
-    [[nodiscard]] bool stands_still() const { return forked || fork.compares > 0 || fork.doubted; }
+    [[nodiscard]] bool stands_still() const {
+        return forked || fork.compares > 0 || fork.doubted || greeting.is_too_old;
+    }
     // Whether the peer's counters name the same changes as ours. On a detour no run would show a fork, so the
     // peer's Interest must say that it has found none.
     [[nodiscard]] bool shares_history() const {

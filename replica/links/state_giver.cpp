@@ -24,6 +24,7 @@ bool state_giver::left_behind(const session& s) const {
 std::optional<error> state_giver::no_state_for(const session& s) const {
     if (options_.is_device()) return error{errc::forbidden, "a device gives no state"};
     if (forks_.mends()) return error{errc::outdated, "it is starting afresh itself"};
+    if (s.greeting.is_too_old) return s.blocked;
     if (s.fork.gives_state) return std::nullopt;
     if (ids_.forked() != replica_id{}) {
         return error{errc::dot_reused, "replica id " + to_string(ids_.forked()) +

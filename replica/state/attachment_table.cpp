@@ -274,6 +274,10 @@ bool is_attachment_note(const operation& op) {
     return op.path.size() == 4 && op.path[0] == attachments_key && op.path[2] == kept_by_field;
 }
 
+std::optional<attachment_entry> entry_written_by(const operation& op) {
+    return writes_parts(op) ? decode_parts(op.path[1], op.argument.as_binary()) : std::nullopt;
+}
+
 bool is_attaching(const operation& op) {
     return writes_parts(op) || (op.what == action::write && op.path.size() == 4 &&
                                 op.path[0] == attachments_key && !is_attachment_note(op));

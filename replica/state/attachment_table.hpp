@@ -92,6 +92,8 @@ void for_each_attachment_entry(const keyspace& state, std::string_view after,
 [[nodiscard]] std::vector<catalogue_write> writes_of_forgetting(const keyspace& state,
                                                                 const std::string& sha256);
 
+// The hash, size and parts that `op` writes into the table, if it does.
+[[nodiscard]] std::optional<attachment_entry> entry_written_by(const operation& op);
 // Whether `op` is one of writes_of_attaching.
 [[nodiscard]] bool is_attaching(const operation& op);
 // Whether `op` adds to the table as that device may: it changes no entry, and writes no note.

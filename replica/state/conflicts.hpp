@@ -293,6 +293,7 @@ struct state_view {
     std::string_view area = {}; // its name, in a transaction
     // The time from which new lifetimes count. Later than `now_ms` on a device that is unsure of the time.
     std::int64_t latest_now_ms = 0;
+    bool may_raise_level = false; // in a transaction: a write may raise the area's format level
 };
 
 } // namespace weft

@@ -1,6 +1,7 @@
 #include "replica/state/device_list.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/state/area_level.hpp"
 #include "replica/state/device_text.hpp"
 
 #include <algorithm>
@@ -82,6 +83,15 @@ std::uint64_t count_devices(const keyspace& state) {
             out += one.value.live() && !is_revoked_device(state, one.key.name()) ? 1 : 0;
     }
     return out;
+}
+
+bool is_old_device(const keyspace& state, std::string_view token_hash) {
+    return stored_level(state, std::array{access_key, device_levels_field, token_hash}) <
+           format_level;
+}
+
+catalogue_write write_of_device_level(const std::string& token_hash, std::uint32_t level) {
+    return {{std::string(device_levels_field), token_hash}, value(std::int64_t{level})};
 }
 
 catalogue_write write_of_device(const listed_device& what) {

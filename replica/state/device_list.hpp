@@ -31,8 +31,12 @@ struct listed_device {
                                                     const device_range& range);
 [[nodiscard]] std::uint64_t count_devices(const keyspace& state);
 [[nodiscard]] bool is_revoked_device(const keyspace& state, std::string_view token_hash);
+// Whether the device may be of release 0.6.0: it has said so, or was added then and has said nothing since.
+[[nodiscard]] bool is_old_device(const keyspace& state, std::string_view token_hash);
 
 // These are written below `access_key`.
+[[nodiscard]] catalogue_write write_of_device_level(const std::string& token_hash,
+                                                    std::uint32_t level);
 [[nodiscard]] catalogue_write write_of_device(const listed_device& what);
 // A mark that nothing removes, so that no concurrent edit brings the device back.
 [[nodiscard]] std::vector<catalogue_write> writes_of_revocation(const listed_device& what);

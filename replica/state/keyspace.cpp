@@ -172,10 +172,10 @@ void keyspace::apply_lost(object& target, const path_hash& here, const operation
     } else {
         auto& store = target.as<sequence_store>();
         std::uint64_t end = store.items().next_clock(by);
-        if (end > clock) (void)store.erase({{by, clock, end}}, nullptr, shown_.emplace());
+        if (end > clock) store.erase({{by, clock, end}}, nullptr, shown_);
         store.join({}, nothing_seen{}, only_seen{seen.at});
         store.tidy();
-        shown_.emplace();
+        shown_.changes.emplace();
     }
     weight_.add(weigh(here, target));
 }
@@ -369,11 +369,11 @@ void keyspace::apply_here(object& target, const path_hash& here, const operation
             author_id by = author_of(seen.at.replica);
             byte_reader in(*argument.as_binary());
             weight_.subtract(weigh(here, store));
-            std::vector<shown_change>& shown = shown_.emplace();
+            had_texts_ = had_texts_ || op.type.kind == type_kind::text;
             if (op.what == action::insert) {
-                store.insert(seen.at, decode_insertion(in, by), seen, before, shown);
-            } else if (!store.erase(decode_ranges(in, by), before, shown)) {
-                shown_.reset();
+                store.insert(seen.at, decode_insertion(in, by), seen, before, shown_);
+            } else {
+                store.erase(decode_ranges(in, by), before, shown_);
             }
             if (undo == nullptr) store.tidy(); // nothing is taken back
             weight_.add(weigh(here, store));
@@ -407,6 +407,7 @@ void keyspace::note_types(const object& fresh) {
     had_sums_ = had_sums_ || fresh.summed() != nullptr;
     had_documents_ = had_documents_ || std::holds_alternative<creation_store>(fresh.data());
     if (const auto* map = std::get_if<map_store>(&fresh.data())) {
+        had_texts_ = had_texts_ || map->may_hold(type_kind::text);
         for (const auto& child : map->children()) note_types(child.value);
     }
 }
@@ -416,6 +417,7 @@ void keyspace::load(std::span<const std::string_view> path, type_id type, object
     indexes_.clear();
     if (type.kind == type_kind::expiry) return load_moments(path[0], fragment.as<expiry_store>());
     note_types(fragment);
+    had_texts_ = had_texts_ || type.kind == type_kind::text;
     const auto* items = std::get_if<sequence_store>(&fragment.data());
     may_have_holes_ = may_have_holes_ || (items != nullptr && !items->items().is_whole());
     auto into = [&](object& child, const path_hash& here) {

@@ -119,7 +119,11 @@ public:
 
     // The last operation on a text or list, as the edits that readers see. Nothing if these cannot be given
     // in order.
-    [[nodiscard]] const std::optional<std::vector<shown_change>>& shown() const { return shown_; }
+    [[nodiscard]] const std::optional<std::vector<shown_change>>& shown() const {
+        return shown_.changes;
+    }
+    // Whether anybody will call `shown` after the next operations. See shown_effect.
+    void want_shown(bool wants) { shown_.is_wanted = wants; }
 
     // The writes that the last operation with contested::dropped has dropped; often none.
     [[nodiscard]] const std::vector<dropped_write>& dropped() const { return dropped_; }
@@ -181,6 +185,10 @@ public:
     [[nodiscard]] bool may_hold_expiries() const { return expiries_.was_used(); }
     // False if no register was ever incremented.
     [[nodiscard]] bool may_hold_sums() const { return had_sums_; }
+    // Whether a text was here. Texts in the maps of packed keys count once they are loaded or edited.
+    [[nodiscard]] bool has_had_texts() const {
+        return had_texts_ || root_.may_hold(type_kind::text);
+    }
     // False if releases of format level 3 can read all that the state ever held.
     [[nodiscard]] bool may_hold_level_4() const {
         return had_sums_ || had_documents_ || may_hold_expiries() ||
@@ -327,9 +335,10 @@ private:
     std::vector<field_index> indexes_;
     bool had_sums_ = false;
     bool had_documents_ = false;
+    bool had_texts_ = false;
     bool may_have_holes_ = false;
     bool is_lost_ = false; // the operation that is being applied saw no creation that lives
-    std::optional<std::vector<shown_change>> shown_;
+    shown_effect shown_{.is_wanted = false};
     std::vector<dropped_write> dropped_;
     written_map last_map_; // only a series reads it, right after the operation that has set it
 };

@@ -98,6 +98,11 @@ std::vector<std::string> member_formats::known_below(std::uint32_t level) const 
     return out;
 }
 
+bool member_formats::reads(const std::string& member, std::uint32_t level) const {
+    const auto found = members_.find(member);
+    return found != members_.end() && found->second.level >= level;
+}
+
 std::vector<member_format> member_formats::stated(std::uint64_t since) const {
     std::vector<member_format> out;
     for (const auto& [name, member] : members_) {

@@ -39,6 +39,8 @@ public:
     [[nodiscard]] std::vector<std::string> counted() const;
     // Those of them for which a lower level is stated, such as one that has been away since an upgrade.
     [[nodiscard]] std::vector<std::string> known_below(std::uint32_t level) const;
+    // Whether that member is stated to read the level, or does not count.
+    [[nodiscard]] bool reads(const std::string& member, std::uint32_t level) const;
     // All statements, or those that are newer than a revision: to be told and kept.
     [[nodiscard]] std::vector<member_format> stated(std::uint64_t since = 0) const;
     // The statements for a Hello. The peer learns from them what this replica reads. So an uncounted replica

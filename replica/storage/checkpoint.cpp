@@ -15,12 +15,13 @@ namespace {
 constexpr std::uint32_t checkpoint_layout = 4;
 constexpr std::uint32_t checkpoint_layout_min = 3; // of 0.5.0, whose keys have no marks
 constexpr std::uint32_t checkpoint_level_min =
-    6; // later levels have not changed what a state holds
+    6;                                        // later levels have not changed what a state holds
+constexpr std::uint32_t checkpoint_level = 7; // the one that is written, so that 0.6.0 can read it
 
 bytes first_record_of(const checkpoint& content, const block_store::file_list& files) {
     byte_writer out;
     out.u32(checkpoint_layout);
-    out.u32(format_level);
+    out.u32(checkpoint_level);
     out.varint(content.base ? static_cast<std::uint64_t>(*content.base) + 1 : 0);
     out.u64(content.oldest_change.raw);
     out.text(as_text(content.removals));

@@ -27,6 +27,7 @@ struct bundle_content {
     version_vector since; // the bundle is for replicas that have these operations
     version_vector has;   // what the member had
     std::vector<shared_bytes> runs;
+    bool is_raised = false; // the area has format level 8, so release 0.6.0 must refuse the bundle
 
     // What a replica that had `since` has once it took this bundle.
     [[nodiscard]] version_vector upto() const;

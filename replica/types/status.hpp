@@ -370,6 +370,9 @@ struct replica_status {
     std::int64_t digest_compared_ms = -1;
     bool digest_mismatch = false;
     std::uint64_t writers_waiting = 0; // callers of transact, for the log to keep up
+    std::uint32_t format_level = 0;    // that the readers of this area need
+    // Members and devices that may run 0.6.0, and so keep areas from rising to level 8. At most 100 devices.
+    std::vector<std::string> level_held_by;
     bool awaits_state = false; // it started empty, and the state of its peers is not here yet
     bool disk_full = false;    // writes that add data are refused until there is space
     bool clock_ahead = false;  // this replica is one of `clocks_ahead`

@@ -333,6 +333,8 @@ json::object json_of(const replica_status& status) {
         {"sync", to_string(status.sync)},
         {"writers_waiting", status.writers_waiting},
         {"usage", json_of(status.usage)},
+        {"format_level", status.format_level},
+        {"level_held_by", json::array(status.level_held_by.begin(), status.level_held_by.end())},
         {"awaits_state", status.awaits_state},
         {"awaits_restore", status.awaits_restore},
         {"join_warnings", json::array(status.join_warnings.begin(), status.join_warnings.end())},

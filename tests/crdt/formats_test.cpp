@@ -1,4 +1,5 @@
 #include "base/random.hpp"
+#include "crdt/sequence/format_change.hpp"
 #include "crdt/text.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -25,11 +26,14 @@ std::string weights_in(const text& of) {
     return out;
 }
 
+// As an area below format level 8 writes it. paired_marks_test.cpp has the pairs.
 struct any_format {
     any_format(random_generator& dice, std::int64_t of)
         : first(dice.below(letters - 2)), count(1 + dice.below(letters - 1 - first)), weight(of) {}
     result<void> operator()(sequence_target& to) const {
-        return format_text(to, first, count, "weight", weight == 0 ? value() : value(weight));
+        return write_single_marks(to, static_cast<std::uint32_t>(first),
+                                  static_cast<std::uint32_t>(first + count), "weight",
+                                  weight == 0 ? value() : value(weight));
     }
 
     std::uint64_t first;

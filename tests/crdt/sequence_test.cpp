@@ -155,7 +155,7 @@ BOOST_AUTO_TEST_CASE(what_is_taken_back_leaves_no_trace) {
                 const sequence& items = all.items();
                 std::uint32_t size = items.size().points;
                 auto at = static_cast<std::uint32_t>(random.below(size + 1));
-                std::vector<shown_change> shown;
+                shown_effect shown;
                 if (random.chance(0.4) && at < size) {
                     auto count =
                         static_cast<std::uint32_t>(1 + random.below(std::min(size - at, 5U)));

@@ -86,10 +86,19 @@ value operation_maker::edit(const operation& op, author_id author) {
     } else if (op.what == action::insert) {
         constexpr std::array<std::string_view, 5> texts{"a", "bc", "\xF0\x9F\x98\x80",
                                                         "d\xF0\x9F\x98\x80", ""};
-        const std::vector<value> values{any_value(), any_value()};
+        std::vector<value> values{any_value(), any_value()};
         item_run run{{author, 0}, item(), item()};
         run.kind =
             op.type.kind == type_kind::list ? item_kind::element : static_cast<item_kind>(below(3));
+        if (run.kind == item_kind::mark && below(2) == 0) { // one of a pair, with few names
+            byte_writer head;
+            head.u8(static_cast<std::uint8_t>(below(3)));
+            head.varint(below(4) == 0 ? UINT64_MAX : below(2));
+            head.u64(1);
+            head.varint(0);
+            head.raw(as_bytes(below(4) == 0 ? "\xFF" : "text"));
+            values[0] = value::of_bytes(head.view());
+        }
         if (run.kind == item_kind::text) {
             run.text = texts.at(below(texts.size()));
         } else {

@@ -5,6 +5,7 @@
 #include "recovery/archive/area_archiver.cpp"
 #include "recovery/archive/area_backup_run.cpp"
 #include "recovery/archive/attachment_copy.cpp"
+#include "recovery/archive/attachment_expiry.cpp"
 #include "recovery/archive/attachment_return.cpp"
 #include "recovery/archive/backup.cpp"
 #include "recovery/archive/backup_job.cpp"

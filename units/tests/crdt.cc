@@ -14,4 +14,5 @@
 #include "tests/crdt/set_test.cpp"
 #include "tests/crdt/value_test.cpp"
 #include "tests/crdt/formats_test.cpp"
+#include "tests/crdt/paired_marks_test.cpp"
 #include "tests/crdt/tree_test.cpp"

@@ -8,4 +8,5 @@
 #include "tests/sim/devices_test.cpp"
 #include "tests/sim/lying_devices_test.cpp"
 #include "tests/sim/old_peers_test.cpp"
+#include "tests/sim/rising_level_test.cpp"
 #include "tests/sim/writing_devices_test.cpp"

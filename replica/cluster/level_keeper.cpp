@@ -1,0 +1,57 @@
+#include "replica/cluster/level_keeper.hpp"
+
+#include "replica/links/device_sessions.hpp"
+#include "replica/state/area_level.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+level_keeper::level_keeper(const engine_options& options, step_context& step, history& history,
+                           local_changes& changes, const sessions& sessions,
+                           session_teardown& teardown)
+    : options_(options), step_(step), history_(history), changes_(changes), sessions_(sessions),
+      teardown_(teardown) {}
+
+// Files may have been given up while the level was held back, or by an earlier release.
+void level_keeper::start() { has_files_ = has_attachment_table(history_.objects()); }
+
+void level_keeper::take(const std::shared_ptr<const level_blockers>& blockers) {
+    blockers_ = blockers;
+    changes_.allow_raising(blockers && !options_.is_device() && !options_.read_only &&
+                           !blockers->hold_back(options_.area));
+}
+
+void level_keeper::raise_if_needed(const device_sessions* devices) {
+    const bool may_serve_texts = devices != nullptr && history_.objects().has_had_texts();
+    if (!(has_files_ || may_serve_texts) || !changes_.may_raise_level()) return;
+    if (is_raised(history_.state())) {
+        has_files_ = false;
+        return;
+    }
+    // Opening a replica raises nothing. A link that has caught up shows that the directory is no old copy.
+    const bool is_in_use =
+        (history_.last_operation().counter > 0 && !history_.wrote_only_before()) ||
+        std::ranges::any_of(sessions_, [](const auto& e) { return e.second.caught_up; });
+    const auto writes = [&](const auto& e) {
+        return e.second.caught_up && e.second.device->settings.grants.may_write(options_.area);
+    };
+    const auto is_old = [](const auto& e) { return e.second.greeting.reads < format_level; };
+    if (devices != nullptr && std::ranges::any_of(devices->table(), is_old)) return;
+    if ((has_files_ && is_in_use) ||
+        (may_serve_texts && std::ranges::any_of(devices->table(), writes)))
+        (void)changes_.make(step_.wall_ms, [&] { return changes_.raise_level(); });
+}
+
+void level_keeper::drop_old_members() {
+    std::vector<std::pair<session_id, error>> refused;
+    for (const auto& [id, s] : sessions_) {
+        if (s.greeting.reads >= format_level) continue;
+        const auto reads =
+            check_reads_area(history_.objects(), options_.area, s.name, s.greeting.reads);
+        if (!reads) refused.emplace_back(id, reads.error());
+    }
+    for (const auto& [id, why] : refused) teardown_.drop(id, why, true);
+}
+
+} // namespace weft
