@@ -76,8 +76,8 @@ struct lost_stretches {
             if (first < end) ranges.push_back({author_of(who), first, end});
         }
         if (ranges.empty()) return;
-        std::vector<shown_change> unused;
-        (void)items.erase(ranges, nullptr, unused);
+        shown_effect unused{.is_wanted = false};
+        items.erase(ranges, nullptr, unused);
         items.tidy();
     }
 

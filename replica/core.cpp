@@ -359,13 +359,13 @@ void core::check_invariants() const {
 
 // ---- calls that need several parts
 
-result<void> core::check(ack_level level) const {
-    return data.durability.check(level, links.membership.knows_members());
+result<void> core::check(ack_level wanted) const {
+    return data.durability.check(wanted, links.membership.knows_members());
 }
 
-void core::wait(const committed& change, ack_level level, instant until,
+void core::wait(const committed& change, ack_level wanted, instant until,
                 acknowledgements::callback done) {
-    data.durability.wait(change, level, links.membership.knows_members(), until, std::move(done));
+    data.durability.wait(change, wanted, links.membership.knows_members(), until, std::move(done));
 }
 
 void core::on_synced(log_index durable_end) {
