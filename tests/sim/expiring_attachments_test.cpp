@@ -18,7 +18,7 @@ struct office_with_old_scan : archiving_office {
         run_ms(5'000);
     }
 
-    attachment attach(std::string_view area, std::string_view key, std::size_t size) {
+    attachment attach(std::string_view area, const char* key, std::size_t size) {
         const attachment out = attach_in(*this, hub, area, key, noise_of(size, size));
         run_ms(5'000);
         return out;
@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(the_running_archiver_stores_a_deleted_file_again) {
 BOOST_AUTO_TEST_CASE(nothing_is_deleted_if_a_state_cannot_be_read) {
     must_be(keep(1));
     for (auto& [name, content] : store.objects) {
-        if (name.contains(states_prefix) && !name.contains(expired_prefix)) content.back() ^= 1U;
+        if (name.contains(states_prefix) && !name.contains(expired_prefix)) content.back() ^= std::byte{1};
     }
     BOOST_TEST(fails_with(keep(1), errc::log_damaged, "nothing was deleted"));
     BOOST_TEST(archived_parts() == 4);
