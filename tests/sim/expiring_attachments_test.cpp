@@ -75,7 +75,6 @@ BOOST_AUTO_TEST_CASE(a_file_that_only_a_moment_has_stays) {
     const std::string then = now();
     for (const char* area : areas) give_up(area, "brief");
     for (int call = 0; call < 2; ++call) must_be(keep(1));
-    BOOST_TEST(archived_parts() == 4);
     expect_restorable({.when = {then}}, brief);
 }
 

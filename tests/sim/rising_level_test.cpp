@@ -144,7 +144,7 @@ BOOST_AUTO_TEST_CASE(an_old_device_holds_back_its_areas_and_those_without_a_gran
     host& old = open_device("old", {.write = {"shared"}}, {"sim:proxy"});
     host& fresh = open_device("fresh", {.write = {"shared", "own"}});
     expect_count(old, "shared", 1);
-    isolate(old);
+    cut("old", "proxy");
     add_in(old, "shared", 5);
     for (const char* area : {"shared", "own", "later"}) write_note(hub, area);
     BOOST_TEST(bold_in(fresh, "own").empty());
@@ -156,9 +156,11 @@ BOOST_AUTO_TEST_CASE(an_old_device_holds_back_its_areas_and_those_without_a_gran
     }
     BOOST_TEST(other->status()->level_held_by == names{"device/old"});
 
+    BOOST_TEST(count_in(hub, "shared") == 1);
     grant("old", {.write = {"shared", "later", "own"}});
     heal();
     expect_count(hub, "shared", 6, 120'000);
+    run_ms(1'000);
     add_in(old, "later");
     add_in(old, "own");
     run_ms(30'000);
