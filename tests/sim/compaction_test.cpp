@@ -155,26 +155,35 @@ BOOST_AUTO_TEST_CASE(a_deleted_value_of_each_type_is_erased_or_named_in_the_repo
 }
 
 BOOST_AUTO_TEST_CASE(text_that_is_typed_into_an_erased_format_does_not_get_the_one_before) {
-    story s;
-    host& a = s.add("a", {"b"});
-    host& b = s.add("b", {});
-    s.start(a);
-    s.start(b);
-    s.run_ms(2'000);
-    must_be(a->text("k").append("aaabbbccc"));
-    must_be(a->text("k").format(0, 9, "link", "X"));
-    must_be(a->text("k").format(3, 3, "link", "Y"));
-    s.expect_equal();
-    s.isolate(b);
-    must_be(a->text("k").erase(6, 3));
-    must_be(b->text("k").insert(7, "NEW"));
-    must_be(compact_at(s, a));
-    s.heal();
-    s.expect_equal();
-    const std::vector<text_part> parts = must_be(b->text("k").parts());
-    BOOST_REQUIRE_EQUAL(parts.size(), 3U);
-    BOOST_TEST((parts[1].text == "bbb" && parts[1].attributes.at("link") == value("Y")));
-    BOOST_TEST((parts[2].text == "NEW" && parts[2].attributes.empty()));
+    for (const bool has_pairs : {false, true}) {
+        story s;
+        host& a = s.add("a", {"b"});
+        host& b = s.add("b", {});
+        s.start(a);
+        s.start(b);
+        s.run_ms(2'000);
+        const auto linked = [](const char* letters, const char* link) {
+            return text_part{letters, value::absent(), {{"link", link}}};
+        };
+        if (has_pairs) {
+            must_be(a->text("k").append("aaabbbccc"));
+            for (std::size_t at = 0; const char* link : {"X", "Y", "X"})
+                must_be(a->text("k").format(3 * at++, 3, "link", link));
+        } else {
+            must_be(a->untyped("k").set_parts(
+                {linked("aaa", "X"), linked("bbb", "Y"), linked("ccc", "X")}));
+        }
+        s.expect_equal();
+        s.isolate(b);
+        must_be(a->text("k").erase(6, 3));
+        must_be(b->text("k").insert(7, "NEW"));
+        must_be(compact_at(s, a));
+        s.heal();
+        s.expect_equal();
+        const std::vector wanted{linked("aaa", "X"), linked("bbb", "Y"),
+                                 text_part{"NEW", value::absent(), {}}};
+        BOOST_TEST((must_be(b->text("k").parts()) == wanted));
+    }
 }
 
 BOOST_AUTO_TEST_CASE(no_file_of_a_lone_member_keeps_a_deleted_value) {
