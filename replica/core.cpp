@@ -11,8 +11,9 @@ namespace weft {
 
 core::core(engine_options options, std::uint64_t seed)
     : basics(std::move(options), seed), data(basics), links(basics, data),
-      relayed(basics, data, links), level(basics.options, basics.step, data.history, data.changes,
-                                          links.sessions, links.session_teardown) {
+      relayed(basics, data, links),
+      level_keeper(basics.options, basics.step, data.history, data.changes, links.sessions,
+                   links.session_teardown) {
     if (basics.options.is_common()) {
         common.emplace(basics, data, links);
     } else {
@@ -39,7 +40,7 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     links.membership.remember_removal(who.removed && !basics.options.rejoin);
     links.progress.start(applied());
     links.expiry.start();
-    level.start();
+    level_keeper.start(who.is_raised);
     data.changes.count_memory();
     if (there.has_id) data.changes.continue_id();
     if (is_area()) return;
@@ -139,6 +140,8 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     if (links.devices) links.devices->take_runs();
     data.history.see_time(happened.wall_ms); // the event may have brought expiries or clock reports
 
+    if (data.history.reserved_changed()) level_keeper.read_level();
+
     // The parts that write changes of their own come before the run is sealed.
     if (area) {
         area->area_holders.tick();
@@ -148,9 +151,9 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
         if (common->rule_keeper.tick()) follow_rules(happened.wall_ms);
         common->neighbours.follow_list();
         common->old_readers.tick();
-        level.follow(common->old_readers.current());
+        level_keeper.follow(common->old_readers.current());
     }
-    level.raise_if_needed(links.devices.get());
+    level_keeper.raise_if_needed(links.devices.get());
     links.claims.announce_id();
     links.expiry.tick();
     links.tombstone_collection.tick();
@@ -188,7 +191,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     data.indexes.tick();
     basics.subscribers.following().tick(basics.step, data.initial_sync.awaits());
     basics.subscribers.notify_states(basics.step, view());
-    level.drop_old_members();
+    level_keeper.stop_old_members();
     links.presence_channel.tick(); // its frames go before runs
     for (auto& [id, s] : links.sessions) {
         links.sender.pump(s);
@@ -359,13 +362,13 @@ void core::check_invariants() const {
 
 // ---- calls that need several parts
 
-result<void> core::check(ack_level wanted) const {
-    return data.durability.check(wanted, links.membership.knows_members());
+result<void> core::check(ack_level level) const {
+    return data.durability.check(level, links.membership.knows_members());
 }
 
-void core::wait(const committed& change, ack_level wanted, instant until,
+void core::wait(const committed& change, ack_level level, instant until,
                 acknowledgements::callback done) {
-    data.durability.wait(change, wanted, links.membership.knows_members(), until, std::move(done));
+    data.durability.wait(change, level, links.membership.knows_members(), until, std::move(done));
 }
 
 void core::on_synced(log_index durable_end) {
@@ -438,7 +441,8 @@ replica_identity core::identity() const {
                          .newest = data.history.newest_stamps(),
                          .removed = links.membership.knows_removal(),
                          .rules_since = data.arbiter.adopted_at(),
-                         .rules_version = conflicts().rules().version()};
+                         .rules_version = conflicts().rules().version(),
+                         .is_raised = level_keeper.is_raised()};
     for (const snapshot_info& s : kept.snapshots()) out.snapshots.push_back(s.at);
     for (const peer_entry& p : links.peers) {
         if ((p.configured || p.joins) && p.met) out.met.push_back(p.url);
@@ -449,7 +453,7 @@ replica_identity core::identity() const {
 replica_status core::status(instant now) const {
     replica_status out = status_of(basics, data, links, now);
     if (common) out.rule_warnings = common->rule_keeper.warnings();
-    if (level.blockers()) out.level_held_by = level.blockers()->names();
+    if (level_keeper.blockers()) out.level_held_by = level_keeper.blockers()->names();
     return out;
 }
 

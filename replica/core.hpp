@@ -25,7 +25,7 @@ public:
     history_parts data;
     link_parts links;
     relay_parts relayed;
-    level_keeper level;
+    weft::level_keeper level_keeper;
     // A core has one of these two.
     std::optional<common_parts> common;
     std::optional<area_parts> area;

@@ -108,6 +108,25 @@ result<void> write_format_pair(sequence_target& to, std::uint32_t first, std::ui
                          head_of(format_mark::role::begins, name, attribute), content);
 }
 
+bool is_overridden(const sequence& items, item_id mark) {
+    const value* values = items.mark_at(mark);
+    const auto own = values == nullptr ? std::nullopt : format_mark::of({values, 2});
+    if (!own || own->what != format_mark::role::begins) return false;
+    open_formats open;
+    bool is_inside = false;
+    bool out = false;
+    std::uint32_t passed = 0;
+    for_each_format_mark(items, [&](item_id, const format_mark& one, std::uint32_t position) {
+        if (one.attribute != own->attribute) return;
+        if (std::exchange(passed, position) < position && is_inside)
+            out = out || open.value_of(one.attribute) != *own->content;
+        if (one.what != format_mark::role::single && one.pair == own->pair)
+            is_inside = one.what == format_mark::role::begins;
+        open.pass(one);
+    });
+    return out;
+}
+
 std::vector<shown_change> shown_by(const sequence& items, std::span<const item_id> marks,
                                    marks_change how) {
     std::set<std::string_view> attributes;

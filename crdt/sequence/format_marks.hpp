@@ -58,6 +58,9 @@ private:
 result<void> write_format_pair(sequence_target& to, std::uint32_t first, std::uint32_t end,
                                std::string_view attribute, const value& content);
 
+// Whether `mark` begins a pair, and another format gives one of its letters another value. O(runs).
+[[nodiscard]] bool is_overridden(const sequence& items, item_id mark);
+
 // Whether marks have just been inserted, or are about to be erased.
 enum class marks_change : std::uint8_t { came, go };
 // What that changes for readers. `marks` are sorted, and not deleted. O(runs).

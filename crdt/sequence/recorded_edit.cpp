@@ -1,5 +1,6 @@
 #include "crdt/sequence/recorded_edit.hpp"
 
+#include "crdt/sequence/format_marks.hpp"
 #include "crdt/sequence/list_edits.hpp"
 
 #include <algorithm>
@@ -108,10 +109,13 @@ result<bool> recorded_edit::take_back(sequence_target& to, successor_table& succ
         left = format->marks_to_erase(to.items(), left);
         missing = 0;
     }
+    const bool is_replaced = std::ranges::any_of(left, [&](const item_range& one) {
+        return is_overridden(to.items(), {one.author, one.first});
+    });
     auto done = left.empty() ? result<void>() : to.erase(left);
     if (done && format) done = format->enforce(to, wanted.marks);
     if (!done) return fail(done.error());
-    return !wanted.keeps_some && missing == 0;
+    return !wanted.keeps_some && !is_replaced && missing == 0;
 }
 
 std::size_t recorded_edit::memory_bytes() const {

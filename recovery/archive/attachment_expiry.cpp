@@ -1,6 +1,7 @@
 #include "recovery/archive/attachment_expiry.hpp"
 
 #include "recovery/archive/attachment_objects.hpp"
+#include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/run_tree.hpp"
 #include "replica/state/area_level.hpp"
 #include "replica/state/change_codec.hpp"
@@ -58,8 +59,18 @@ public:
         return out;
     }
 
-    [[nodiscard]] std::set<std::string> take_unneeded() {
-        return is_raised_ ? std::move(left_) : std::set<std::string>();
+    result<unneeded_objects> finish(archive_reader& archive) {
+        if (left_.empty()) return {};
+        if (!is_raised_)
+            return unneeded_objects{.doubt = "no backup has format level 8 yet. Run 'weft "
+                                             "attachments collect' once 'weft status' names "
+                                             "nobody for whom that level waits, and then back up"};
+        const auto holes = holes_in(archive, archive.store());
+        if (!holes) return fail(holes.error());
+        if (!holes->missing.empty())
+            return unneeded_objects{.doubt = "changes are missing that may need them. 'weft "
+                                             "backups repair' may bring those back"};
+        return unneeded_objects{.names = std::move(left_)};
     }
 
 private:
@@ -87,16 +98,17 @@ private:
 
 } // namespace
 
-result<std::set<std::string>>
+result<unneeded_objects>
 unneeded_attachment_objects(archive_reader& archive, const std::vector<listed_backup>& staying,
                             const std::function<bool(const std::string& pack)>& stays) {
     auto all = attachment_objects(archive.store());
-    if (!all) return all;
+    if (!all) return fail(all.error());
     attachment_search search(std::move(*all));
     auto read = search.read_backups(archive, staying);
     if (read) read = search.read_runs(archive.store(), stays);
-    if (!read) return fail(read.error());
-    return search.take_unneeded();
+    if (read) return search.finish(archive);
+    if (read.error().code == errc::forbidden) return unneeded_objects{.doubt = read.error().detail};
+    return fail(read.error());
 }
 
 } // namespace weft

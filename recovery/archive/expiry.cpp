@@ -70,11 +70,14 @@ struct needed {
     }
 
     // Once all else is known.
-    result<void> find_attachments(archive_reader& archive, const std::vector<listed_backup>& all) {
+    result<void> find_attachments(archive_reader& archive, const std::vector<listed_backup>& all,
+                                  expiry_report& out) {
         auto found = unneeded_attachment_objects(
             archive, all, [this](const std::string& pack) { return covers(pack); });
         if (!found) return fail(found.error());
-        unneeded_attachments = std::move(*found);
+        unneeded_attachments = std::move(found->names);
+        if (out.doubt.empty() && !found->doubt.empty())
+            out.doubt = archive.store().place() + ": all attachments stay: " + found->doubt;
         return {};
     }
 };
@@ -283,7 +286,7 @@ result<expiry_report> delete_one(object_store& store, const std::string& name,
         return out;            // what others need is not known
     if (!now.sure) return out; // a later call marks what it held
     needed stays = needed_by(all);
-    (void)stays.find_attachments(*archive, all); // after an error all of them stay
+    (void)stays.find_attachments(*archive, all, out); // after an error all of them stay
     if (auto swept = sweep(store, stays, archive->about(), now.now_ms, false, out); !swept)
         return fail(swept.error());
     return out;
@@ -396,12 +399,10 @@ result<std::vector<listed_backup>> expire_one(object_store& store, archive_reade
         stays.marks_from = one->what.moment.wall_ms;
     }
     pass_ended_runs(archive, rule.keep_from_ms, stays.runs_from);
-    if (const auto found = stays.find_attachments(archive, all); !found) {
-        const error& why = found.error();
-        if (why.code != errc::forbidden) // which is the answer from deep storage
-            return fail(why.code, store.place() + ": nothing was deleted, for it is not known " +
-                                      "which attachments are needed: " + why.detail);
-        out.doubt += (out.doubt.empty() ? "" : "; ") + ("all attachments stay: " + why.detail);
+    if (const auto found = stays.find_attachments(archive, all, out); !found) {
+        return fail(found.error().code,
+                    store.place() + ": nothing was deleted, for it is not " +
+                        "known which attachments are needed: " + found.error().detail);
     }
     out.keeps_from_ms = std::max(out.keeps_from_ms, stays.marks_from);
     std::reverse(gone.begin(), gone.end()); // each before the one that it builds on

@@ -256,7 +256,7 @@ private:
         all.insert(archiving_.begin(), archiving_.end());
         for (const std::string& name : all) {
             if (!name.empty() && !is_device_name(name) && !report_.writers.contains(name))
-                common_.who.formats.push_back({name, format_level, 1});
+                common_.who.formats.push_back({name, peer_level_min, 1});
         }
     }
 

@@ -24,7 +24,8 @@ public:
     explicit attachment_check(object_store& store) : store_(store) {}
 
     // `copier` is the member that has copied all the files which it had at that moment; empty if none has.
-    result<void> check(const keyspace& state, const std::string& copier, verified_moment& out,
+    result<void> check(const keyspace& state, std::uint64_t restorable_from_ms,
+                       const std::string& copier, verified_moment& out,
                        const progress_function& progress) {
         for (const attachment_entry& one : unlisted_references(state))
             out.unarchived_attachments.push_back(shown_attachment("", one));
@@ -33,6 +34,8 @@ public:
         if (!*objects_) return fail(objects_->error());
         result<void> good;
         auto check_one = [&](const attachment_entry& one) {
+            if (one.collected_ms && *one.collected_ms < restorable_from_ms)
+                return true; // it expires
             auto is_there = [&](const sha256_digest& part) {
                 return (*objects_)->contains(object_of_part(part));
             };
@@ -98,7 +101,13 @@ verified_moment verify_one(archive_reader& from, attachment_check& attachments, 
     out.unchecked = built->unchecked;
     out.changes = built->changes;
     out.newest_ms = built->image.header.newest.ms();
-    if (auto good = attachments.check(built->image.objects, copier, out, how.progress); !good)
+    const auto ranges = copier.empty() && has_attachment_table(built->image.objects)
+                            ? from.ranges().value_or(std::vector<time_range>())
+                            : std::vector<time_range>();
+    if (auto good =
+            attachments.check(built->image.objects, ranges.empty() ? 0 : ranges.front().first_ms,
+                              copier, out, how.progress);
+        !good)
         out.problem = good.error();
     return out;
 }

@@ -13,7 +13,8 @@
 namespace weft {
 namespace {
 
-constexpr std::uint32_t identity_version = 7;
+constexpr std::uint32_t identity_version = 8;
+constexpr std::uint32_t unraised_identity_version = 7; // the same layout, which 0.6.0 reads
 constexpr std::size_t text_bytes_max = 1024;
 constexpr std::uint32_t first_with_durable_spending = 6;
 
@@ -71,7 +72,8 @@ bytes encode(const identity& writer, const file_stat& self) {
         out.u64(one.stamp.raw);
     }
     out.u64(static_cast<std::uint64_t>(self.written_ns));
-    return wrap(identity_magic, identity_version, out.view());
+    return wrap(identity_magic, writer.is_raised ? identity_version : unraised_identity_version,
+                out.view());
 }
 
 result<identity> decode(std::uint32_t version, byte_view body, const file_stat& self) {
@@ -111,6 +113,7 @@ result<identity> decode(std::uint32_t version, byte_view body, const file_stat& 
         if (in.u8() == 1) out.forked = which;
     }
     if (version > 4) out.forked = replica_id{in.u64()};
+    out.is_raised = version > unraised_identity_version;
     out.spent_durably = version >= first_with_durable_spending;
     if (version > 5) {
         out.where.filesystem = in.u64();

@@ -94,7 +94,7 @@ bool matters(const operation& op, bool of_removed_member) {
     std::string_view key = op.path.front();
     if (!is_reserved(key)) return op.what != action::forget;
     if (key == expiry_reports_key || key == starts_key || key == member_ids_key ||
-        is_attachment_note(op))
+        key == level_key || is_attachment_note(op))
         return false;
     if (key == forks_key) return written_changes::is_at(op.path);
     // What a removed member has decided for the cluster does not count, unless it takes access away.

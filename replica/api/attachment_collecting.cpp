@@ -92,7 +92,6 @@ plan_collecting(const keyspace& state, std::uint64_t now_ms, const collect_optio
 
 // Inside of a transaction. An entry that was attached again since the plan must not be forgotten.
 result<void> write_collecting(core& open, std::span<const catalogue_write> writes) {
-    open.level.note_collected();
     std::set<std::string> current;
     for (const catalogue_write& one : writes) {
         if (find_attachment_entry(open.state(), one.fields.front()))
@@ -142,6 +141,10 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
     const std::vector<catalogue_write> writes =
         plan_collecting(state, now_ms, how, awaits_archive, out);
     if (how.dry_run) return out;
+    if (has_attachment_table(state)) {
+        engine.with_core([](core& c) { c.level_keeper.note_collecting(); });
+        engine.happened(woken{});
+    }
     bool is_synced = false;
     for (std::span<const catalogue_write> rest = writes; !rest.empty();) {
         auto some = rest.first(std::min(rest.size(), collected_at_once));

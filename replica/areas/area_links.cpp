@@ -232,7 +232,7 @@ void area_links::publish_circle(held_area& area) {
     std::shared_ptr<driver> engine = area.open->engine;
     engine->with_core([&](core& c) {
         c.area->area_holders.follow(areas_.circle(), areas_.expects_state(area));
-        c.level.follow(areas_.circle()->blockers);
+        c.level_keeper.follow(areas_.circle()->blockers);
         c.links.handshake.rules_of_peers().follow_member(areas_.circle()->other_rules);
         areas_.hooks().configure(c);
     });

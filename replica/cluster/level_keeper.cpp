@@ -8,13 +8,20 @@
 namespace weft {
 
 level_keeper::level_keeper(const engine_options& options, step_context& step, history& history,
-                           local_changes& changes, const sessions& sessions,
-                           session_teardown& teardown)
+                           local_changes& changes, sessions& sessions, session_teardown& teardown)
     : options_(options), step_(step), history_(history), changes_(changes), sessions_(sessions),
       teardown_(teardown) {}
 
 // Files may have been given up while the level was held back, or by an earlier release.
-void level_keeper::start() { has_files_ = has_attachment_table(history_.objects()); }
+void level_keeper::start(bool was_raised) {
+    has_files_ = has_attachment_table(history_.objects());
+    is_raised_ = was_raised;
+}
+
+void level_keeper::read_level() {
+    if (std::exchange(is_raised_, weft::is_raised(history_.state())) != is_raised_)
+        step_.store_identity();
+}
 
 void level_keeper::take(const std::shared_ptr<const level_blockers>& blockers) {
     blockers_ = blockers;
@@ -24,14 +31,10 @@ void level_keeper::take(const std::shared_ptr<const level_blockers>& blockers) {
 
 void level_keeper::raise_if_needed(const device_sessions* devices) {
     const bool may_serve_texts = devices != nullptr && history_.objects().has_had_texts();
-    if (!(has_files_ || may_serve_texts) || !changes_.may_raise_level()) return;
-    if (is_raised(history_.state())) {
-        has_files_ = false;
-        return;
-    }
+    if (is_raised_ || !(has_files_ || may_serve_texts) || !changes_.may_raise_level()) return;
     // Opening a replica raises nothing. A link that has caught up shows that the directory is no old copy.
     const bool is_in_use =
-        (history_.last_operation().counter > 0 && !history_.wrote_only_before()) ||
+        is_asked_ || (history_.last_operation().counter > 0 && !history_.wrote_only_before()) ||
         std::ranges::any_of(sessions_, [](const auto& e) { return e.second.caught_up; });
     const auto writes = [&](const auto& e) {
         return e.second.caught_up && e.second.device->settings.grants.may_write(options_.area);
@@ -43,13 +46,20 @@ void level_keeper::raise_if_needed(const device_sessions* devices) {
         (void)changes_.make(step_.wall_ms, [&] { return changes_.raise_level(); });
 }
 
-void level_keeper::drop_old_members() {
+// The channel of a named area stays, so that both sides report it as blocked.
+void level_keeper::stop_old_members() {
     std::vector<std::pair<session_id, error>> refused;
-    for (const auto& [id, s] : sessions_) {
+    for (auto& [id, s] : sessions_) {
         if (s.greeting.reads >= format_level) continue;
         const auto reads =
             check_reads_area(history_.objects(), options_.area, s.name, s.greeting.reads);
-        if (!reads) refused.emplace_back(id, reads.error());
+        if (reads) continue;
+        if (options_.is_common()) {
+            refused.emplace_back(id, reads.error());
+        } else {
+            s.greeting.is_too_old = true;
+            sessions_.block(s, reads.error());
+        }
     }
     for (const auto& [id, why] : refused) teardown_.drop(id, why, true);
 }

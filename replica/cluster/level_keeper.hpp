@@ -10,7 +10,7 @@ namespace weft {
 
 class device_sessions;
 
-// Decides when an area rises to `format_level`, and ends the sessions of members that cannot read it. An area
+// Decides when an area rises to `format_level`, and stops members that cannot read it. An area
 // rises only once it needs the level, so that all others stay open to release 0.6.0:
 //
 //   formats   in the change that writes the first paired mark: see local_changes
@@ -19,10 +19,13 @@ class device_sessions;
 class level_keeper {
 public:
     level_keeper(const engine_options& options, step_context& step, history& history,
-                 local_changes& changes, const sessions& sessions, session_teardown& teardown);
+                 local_changes& changes, sessions& sessions, session_teardown& teardown);
 
-    // After the replay.
-    void start();
+    // After the replay. `was_raised` is what the identity says.
+    void start(bool was_raised);
+    // After reserved keys have changed.
+    void read_level();
+    [[nodiscard]] bool is_raised() const { return is_raised_; }
     // Null while they are not known.
     void follow(const std::shared_ptr<const level_blockers>& blockers) {
         if (blockers != blockers_) take(blockers);
@@ -30,12 +33,12 @@ public:
     [[nodiscard]] const std::shared_ptr<const level_blockers>& blockers() const {
         return blockers_;
     }
-    // The open change gives attachments up.
-    void note_collected() { has_files_ = true; }
+    // A caller collects attachments here.
+    void note_collecting() { has_files_ = is_asked_ = true; }
     // `devices` is null until one has linked.
     void raise_if_needed(const device_sessions* devices);
     // Before anything is sent.
-    void drop_old_members();
+    void stop_old_members();
 
 private:
     void take(const std::shared_ptr<const level_blockers>& blockers);
@@ -44,11 +47,13 @@ private:
     step_context& step_;
     history& history_;
     local_changes& changes_;
-    const sessions& sessions_;
+    sessions& sessions_;
     session_teardown& teardown_;
 
     std::shared_ptr<const level_blockers> blockers_;
+    bool is_raised_ = false;
     bool has_files_ = false;
+    bool is_asked_ = false;
 };
 
 } // namespace weft

@@ -40,7 +40,8 @@ device_channels::device_channels(area_set& areas, connections& links, loop& run,
 }
 
 void device_channels::add_link(session_id id, std::string url,
-                               std::shared_ptr<device_account> account) {
+                               std::shared_ptr<device_account> account, bool is_upgraded) {
+    if (is_upgraded) upgraded_.insert(id);
     channels_->add_link(id, std::move(url));
     offers_.add_link(id, account->name, false);
     account->has_offered = false;
@@ -52,6 +53,7 @@ void device_channels::add_link(session_id id, std::string url,
 }
 
 void device_channels::remove_link(session_id id) {
+    upgraded_.erase(id);
     if (accounts_.erase(id) == 0) return;
     for (const std::string& area : std::set(held_on(id))) withdraw(id, area);
     offers_.remove_link(id);
@@ -77,6 +79,7 @@ result<void> device_channels::take(session_id from, area_frame frame, instant no
     } else if (const auto* offered = std::get_if<area_offer>(&frame)) {
         for (const auto& [area, hash] : offered->areas) {
             if (!hold(from, area)) continue;
+            if (upgraded_.contains(from)) want(from, area);
             if (state_hash_of(areas_, area) == hash && !doubts_summaries_) continue;
             if (!channels->has(from, area)) accounts_.at(from)->ahead_in.insert(area);
             want(from, area);
@@ -123,6 +126,12 @@ void device_channels::want(session_id id, const std::string& area) {
     if (!channels_->has(id, area) && offers_.want(id, area)) has_work_();
 }
 
+void device_channels::want_all() {
+    for (const auto& [area, all] : by_area_) {
+        for (session_id id : all.links) want(id, area);
+    }
+}
+
 void device_channels::on_changed(const std::string& area) {
     auto found = by_area_.find(area);
     if (found == by_area_.end() || std::exchange(found->second.are_linked, true)) return;
@@ -149,9 +158,7 @@ void device_channels::tick(instant now) {
     if (!doubts_summaries_ && areas_.store().found_damage()) {
         doubts_summaries_ = true;
         // An area that does not open gives its devices a wait, which takes their confirmations back.
-        for (const auto& [area, all] : by_area_) {
-            for (session_id id : all.links) want(id, area);
-        }
+        want_all();
     }
     for (std::size_t opened = 0; opened < device_channels_at_once; ++opened) {
         auto chosen = offers_.next(now);

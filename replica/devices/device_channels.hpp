@@ -21,7 +21,9 @@ public:
     // `has_work` is called when `tick` has something to do.
     device_channels(area_set& areas, connections& links, loop& run, std::function<void()> has_work);
 
-    void add_link(session_id id, std::string url, std::shared_ptr<device_account> account);
+    // An upgraded device gets a channel also where nothing differs, because its areas may rise now.
+    void add_link(session_id id, std::string url, std::shared_ptr<device_account> account,
+                  bool is_upgraded);
     void remove_link(session_id id);
     // After an error the link must be closed.
     [[nodiscard]] result<void> take(session_id from, area_frame frame, instant now);
@@ -30,6 +32,8 @@ public:
 
     // That area has more than before, or its first state has come.
     void on_changed(const std::string& area);
+    // Opens a channel for each area of each linked device.
+    void want_all();
     void tick(instant now);
     [[nodiscard]] instant due() const { return offers_.due(); }
     void check_invariants() const {
@@ -61,6 +65,7 @@ private:
     area_offers offers_;
     std::map<session_id, std::shared_ptr<device_account>> accounts_;
     std::map<std::string, holders> by_area_;
+    std::set<session_id> upgraded_;
     instant now_;
     bool is_refusing_ = false; // a channel is being closed that was never granted
     // The volume is damaged somewhere, so the summary of a closed area does not show that its data is there.

@@ -332,7 +332,7 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
         has_new_level = c.common->old_readers.hear_device(one.token_hash, *level);
     });
     look_at_member();
-    channels_.add_link(id, one.url, device.account);
+    channels_.add_link(id, one.url, device.account, has_new_level && *level >= format_level);
     member_.environment().events.on(
         {severity::info, "device.linked", hello.name + " (" + one.url + ")"});
     greet(id, hello);
@@ -464,10 +464,16 @@ void device_door::look_at_member() {
     disk_space disk = member_.files().space();
     commons_->why_all_wait.reset();
     commons_->takes_removals = false;
+    const auto earlier = blockers_;
     member_.with_core([this](core& c) {
         restored_ms_ = last_restore_ms(c.state());
         rules_.follow(c, is_list_stale_);
+        blockers_ = c.common->old_readers.current();
     });
+    // An area with a text rises while a device has a channel to it.
+    if (earlier && blockers_->members.empty() &&
+        (!earlier->members.empty() || (!earlier->devices.empty() && blockers_->devices.empty())))
+        channels_.want_all();
     if (is_list_stale_ || commons_->known_members.empty())
         member_.with_core([this](core& c) { read_decisions(c); });
     commons_->unoffered = restored_ms_ > 0 ? areas_.view().unoffered() : std::set<std::string>();

@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/cluster/level_blockers.hpp"
 #include "replica/devices/device_channels.hpp"
 #include "replica/devices/device_rules.hpp"
 #include "replica/runtime/connections.hpp"
@@ -129,6 +130,7 @@ private:
     std::vector<std::unique_ptr<listener>> listeners_;
     connections links_;
     device_channels channels_;
+    std::shared_ptr<const level_blockers> blockers_; // at the last look
     std::map<session_id, guest> guests_;
     std::map<std::string, session_id> by_token_hash_;        // the guests that were let in
     std::map<std::string, known_device, std::less<>> known_; // by the name of its replica

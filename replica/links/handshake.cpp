@@ -223,7 +223,7 @@ void handshake::on_hello(session& s, const hello_message& hello) {
     const auto level = level_of_peer(hello);
     if (!level) return refuse(s, level.error());
     if (auto reads = check_reads_area(history_.objects(), options_.area, hello.name, *level);
-        !reads)
+        !reads && options_.is_common())
         return refuse(s, reads.error());
     s.greeting.reads = *level;
     if (removals_.keeps_out(hello.name, hello.id, hello.rights)) {

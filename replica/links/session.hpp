@@ -46,7 +46,7 @@ struct session_greeting {
     std::uint64_t rules_revision = 0;
     std::uint64_t features = 0;         // what it can do that others may lack
     std::uint32_t reads = format_level; // the format level that its release reads
-    bool is_too_old = false;            // it is a device, and the area needs a higher level
+    bool is_too_old = false;            // the area needs a higher level
     bool joins = false;             // it looks for a cluster to join, and had no list of members
     member_settings states;         // of itself, for its entry in the list of members
     std::vector<replica_id> rights; // its earlier ids whose rights on bounded counters it spends

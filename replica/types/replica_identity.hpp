@@ -60,6 +60,8 @@ struct replica_identity {
     // Set if the conflict rules have changed since the start: the log index since which they apply.
     std::optional<log_index> rules_since = {};
     std::uint64_t rules_version = 0; // with `rules_since`
+    bool is_raised =
+        false; // the area has format level 8, so release 0.6.0 must refuse the directory
 };
 
 } // namespace weft

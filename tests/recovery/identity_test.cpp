@@ -395,7 +395,7 @@ BOOST_AUTO_TEST_CASE(
     expected.log_first.reset();
     expected.snapshots.clear();
     BOOST_CHECK(load_identity(place.disk).value() == expected);
-    place.directory.alter("identity.weft", wrap("weft-id\n", 8, body));
+    place.directory.alter("identity.weft", wrap("weft-id\n", 9, body));
     BOOST_CHECK(load_identity(place.disk).error().code == errc::incompatible);
 }
 

@@ -67,6 +67,9 @@ BOOST_AUTO_TEST_CASE(a_file_goes_with_the_last_backup_that_has_it) {
     BOOST_TEST(archived_parts() == 2);
     expect_restorable({}, photo);
     expect_verified();
+    sim_time time(timeline(), 0, 0);
+    for (const verified_moment& one : must_be(verify_archive(*store.open(), time, "")))
+        BOOST_TEST(one.unarchived_attachments.empty());
 }
 
 BOOST_AUTO_TEST_CASE(a_file_that_only_a_moment_has_stays) {
@@ -76,6 +79,24 @@ BOOST_AUTO_TEST_CASE(a_file_that_only_a_moment_has_stays) {
     for (const char* area : areas) give_up(area, "brief");
     for (int call = 0; call < 2; ++call) must_be(keep(1));
     expect_restorable({.when = {then}}, brief);
+}
+
+BOOST_AUTO_TEST_CASE(all_files_stay_while_changes_are_missing) {
+    unpack_parcels();
+    const std::vector<std::string> earlier = objects_at(runs_prefix);
+    const attachment brief = attach("", "brief", 3'000);
+    unpack_parcels();
+    std::vector<std::string> away;
+    for (const std::string& name : objects_at(runs_prefix)) {
+        if (!std::ranges::contains(earlier, name)) away.push_back(name);
+    }
+    give_up("", "brief");
+    for (const std::string& name : away) store.objects.erase(name);
+    for (int call = 0; call < 2; ++call) {
+        const expiry_report told = must_be(keep(1));
+        BOOST_TEST(told.doubt.contains("changes are missing"));
+        BOOST_TEST(!std::ranges::contains(told.attachments, brief.sha256));
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_file_that_is_attached_again_between_the_calls_stays) {
@@ -98,7 +119,8 @@ BOOST_AUTO_TEST_CASE(the_running_archiver_stores_a_deleted_file_again) {
 BOOST_AUTO_TEST_CASE(nothing_is_deleted_if_a_state_cannot_be_read) {
     must_be(keep(1));
     for (auto& [name, content] : store.objects) {
-        if (name.contains(states_prefix) && !name.contains(expired_prefix)) content.back() ^= std::byte{1};
+        if (name.contains(states_prefix) && !name.contains(expired_prefix))
+            content.back() ^= std::byte{1};
     }
     BOOST_TEST(fails_with(keep(1), errc::log_damaged, "nothing was deleted"));
     BOOST_TEST(archived_parts() == 4);

@@ -127,6 +127,8 @@ BOOST_AUTO_TEST_CASE(an_old_member_holds_all_areas_back_also_while_it_is_away) {
 BOOST_AUTO_TEST_CASE(a_raised_cluster_refuses_an_old_member_until_it_is_upgraded) {
     write_note(hub, "");
     make_bold(hub, "", 0, 3);
+    run_ms(100);
+    BOOST_TEST(driver_of(*hub).with_core([](core& c) { return c.identity().is_raised; }));
     const editing_proxy proxy(*this, "sim:hub", posing_as_old("shop"));
     host& shop = open("shop", {"proxy"});
     add_in(shop, "", 5);
@@ -175,6 +177,35 @@ BOOST_AUTO_TEST_CASE(an_old_device_holds_back_its_areas_and_those_without_a_gran
     BOOST_TEST(old->status()->device->waits.empty());
     BOOST_TEST(other->status()->level_held_by.empty());
     BOOST_TEST(level_in(hub, "shared") == 8U);
+}
+
+BOOST_AUTO_TEST_CASE(an_idle_area_rises_when_its_last_device_is_upgraded) {
+    const editing_proxy proxy(*this, "sim:hub-door", posing_as_old("device/old"));
+    host& old = open_device("old", {.write = {"a"}}, {"sim:proxy"});
+    run_ms(5'000);
+    write_note(old, "a");
+    run_ms(600'000);
+    upgrade(old);
+    isolate(old);
+    BOOST_TEST(level_in(old, "a") == 8U);
+}
+
+BOOST_AUTO_TEST_CASE(an_old_member_is_blocked_in_a_raised_named_area) {
+    write_note(hub, "a");
+    make_bold(hub, "a", 0, 3);
+    BOOST_TEST(driver_of(*hub).with_core([](core& c) { return !c.identity().is_raised; }));
+    const editing_proxy proxy(*this, "sim:hub", posing_as_old("shop"));
+    host& shop = open("shop", {"proxy"});
+    run_ms(20'000);
+    add_in(shop, "a", 5);
+    run_ms(20'000);
+    BOOST_TEST(count_in(hub, "a") == 0);
+    BOOST_TEST(std::ranges::any_of(status_in(hub, "a").peers, [](const peer_status& one) {
+        return one.name == "shop" && one.error.contains("format level 8");
+    }));
+    upgrade(shop);
+    expect_count(hub, "a", 5);
+    BOOST_TEST(bold_in(shop, "a") == "one");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

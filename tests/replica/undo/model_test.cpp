@@ -135,7 +135,9 @@ private:
         switch (size == 0 ? dice_.below(2) : dice_.below(6)) {
             case 0: return (void)list.insert(upto(size), word_);
             case 1:
-                return (void)list.insert_object(upto(size), type_kind::map)->map().put("id", word_);
+                if (const auto made = list.insert_object(upto(size), type_kind::map))
+                    (void)made->map().put("id", word_);
+                return;
             case 2: return (void)list.erase(at, 1 + upto(std::min<std::size_t>(size - at - 1, 2)));
             case 3:
                 return object ? (void)list.move(at, dice_.below(size))
