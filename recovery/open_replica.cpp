@@ -428,6 +428,7 @@ private:
         who_.unsent = next.unsent;
         who_.newest = next.newest;
         who_.removed = next.removed;
+        who_.is_raised = next.is_raised;
         if (next.rules_since) {
             who_.rules_since = *next.rules_since;
             who_.rules_version = next.rules_version;
@@ -519,7 +520,10 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, engine_options op
                      who.clock_behind,
                      who.unsent,
                      who.newest,
-                     who.removed},
+                     who.removed,
+                     {},
+                     0,
+                     who.is_raised},
                     {log->first(), log->floor(), (*snapshots)->kept(), (*transfers)->staged(),
                      *known && (*known)->id == who.id, *known && (*known)->is_unsent_only_here},
                     environment.time.now());

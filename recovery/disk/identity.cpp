@@ -257,6 +257,7 @@ identity settle_identity(const std::optional<identity>& stored, const identity_d
         if (!may_be_copy || stored->forked != replica_id{}) now.unsent = stored->unsent;
         now.newest = stored->newest;
         now.removed = stored->removed;
+        now.is_raised = stored->is_raised;
     }
     if (decision.keep) {
         WEFT_CHECK(stored.has_value());

@@ -50,6 +50,7 @@ struct identity {
     std::vector<stamped_dot> newest = {};
     bool removed = false;
     bool is_unsent_only_here = false; // as in identity_store::store_last
+    bool is_raised = false;           // as in replica_identity
 
     bool operator==(const identity&) const = default;
 };
