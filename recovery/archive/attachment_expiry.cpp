@@ -62,9 +62,11 @@ public:
     result<unneeded_objects> finish(archive_reader& archive) {
         if (left_.empty()) return {};
         if (!is_raised_)
-            return unneeded_objects{.doubt = "no backup has format level 8 yet. Run 'weft "
-                                             "attachments collect' once 'weft status' names "
-                                             "nobody for whom that level waits, and then back up"};
+            return unneeded_objects{
+                .doubt =
+                    "no backup has format level 8 yet. Once 'weft status' names nobody for whom "
+                    "that level waits, run 'weft attachments collect', for a named area with "
+                    "--area, and back up"};
         const auto holes = holes_in(archive, archive.store());
         if (!holes) return fail(holes.error());
         if (!holes->missing.empty())

@@ -24,7 +24,7 @@ public:
     explicit attachment_check(object_store& store) : store_(store) {}
 
     // `copier` is the member that has copied all the files which it had at that moment; empty if none has.
-    result<void> check(const keyspace& state, std::uint64_t restorable_from_ms,
+    result<void> check(const keyspace& state, std::span<const time_range> restorable,
                        const std::string& copier, verified_moment& out,
                        const progress_function& progress) {
         for (const attachment_entry& one : unlisted_references(state))
@@ -34,7 +34,10 @@ public:
         if (!*objects_) return fail(objects_->error());
         result<void> good;
         auto check_one = [&](const attachment_entry& one) {
-            if (one.collected_ms && *one.collected_ms < restorable_from_ms)
+            const auto has_it = [&](const time_range& moments) {
+                return moments.first_ms <= one.collected_ms && one.collected_ms <= moments.last_ms;
+            };
+            if (one.collected_ms && std::ranges::none_of(restorable, has_it))
                 return true; // it expires
             auto is_there = [&](const sha256_digest& part) {
                 return (*objects_)->contains(object_of_part(part));
@@ -104,9 +107,7 @@ verified_moment verify_one(archive_reader& from, attachment_check& attachments, 
     const auto ranges = copier.empty() && has_attachment_table(built->image.objects)
                             ? from.ranges().value_or(std::vector<time_range>())
                             : std::vector<time_range>();
-    if (auto good =
-            attachments.check(built->image.objects, ranges.empty() ? 0 : ranges.front().first_ms,
-                              copier, out, how.progress);
+    if (auto good = attachments.check(built->image.objects, ranges, copier, out, how.progress);
         !good)
         out.problem = good.error();
     return out;

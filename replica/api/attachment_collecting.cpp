@@ -142,8 +142,11 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
         plan_collecting(state, now_ms, how, awaits_archive, out);
     if (how.dry_run) return out;
     if (has_attachment_table(state)) {
-        engine.with_core([](core& c) { c.level_keeper.note_collecting(); });
-        engine.happened(woken{});
+        const auto raise = [](const auto& self, const auto& /*done*/) {
+            self->with_core([](core& c) { c.level_keeper.note_collecting(); });
+            self->happened(woken{});
+        };
+        engine.post_while_open<void>([](const result<void>&) {}, raise);
     }
     bool is_synced = false;
     for (std::span<const catalogue_write> rest = writes; !rest.empty();) {
