@@ -17,6 +17,7 @@
 #include <array>
 #include <atomic>
 #include <map>
+#include <mutex>
 #include <optional>
 
 namespace weft {
@@ -222,6 +223,13 @@ public:
                    std::shared_ptr<disk_budget> budget, disk_use use)
         : files_(files), loop_(event_loop), kept_(std::move(kept)), budget_(std::move(budget)),
           use_(use) {}
+    // A replica that has stopped may be destroyed in any thread, while the loop writes a slice.
+    ~snapshot_files() override {
+        std::unique_lock hold(*turn_, std::defer_lock);
+        if (!loop_.in_loop_thread()) hold.lock();
+        alive_.reset();
+        if (job_) job_->alive.reset();
+    }
 
     void write_later(state_image image, std::function<void(result<snapshot_info>)> done) override {
         WEFT_CHECK(!job_);
@@ -233,7 +241,8 @@ public:
         job_.emplace(files_, image, std::move(done), budget_);
         if (!surely_fits || !job_->claim.add(use_, bound))
             job_->trial.emplace(files_, std::move(image));
-        loop_.post([this, alive = std::weak_ptr(alive_)] {
+        loop_.post([this, alive = std::weak_ptr(alive_), turn = turn_] {
+            const std::lock_guard hold(*turn);
             if (!alive.expired()) job_->trial ? measure_some() : begin();
         });
     }
@@ -270,7 +279,8 @@ public:
         verifying_.emplace();
         verifying_->at = at;
         verifying_->done = std::move(done);
-        loop_.post([this, at, cluster, alive = std::weak_ptr(alive_)] {
+        loop_.post([this, at, cluster, alive = std::weak_ptr(alive_), turn = turn_] {
+            const std::lock_guard hold(*turn);
             if (!alive.expired()) begin_verifying(at, cluster);
         });
     }
@@ -335,7 +345,8 @@ private:
     void verify() {
         auto more = verifying_->source->next({});
         if (!more || !*more) return end_verifying(more ? result<void>{} : fail(more.error()));
-        loop_.post([this, alive = std::weak_ptr(alive_)] {
+        loop_.post([this, alive = std::weak_ptr(alive_), turn = turn_] {
+            const std::lock_guard hold(*turn);
             if (!alive.expired()) verify();
         });
     }
@@ -351,7 +362,8 @@ private:
         snapshot_writer& trial = *job_->trial;
         if (auto counted = trial.write_some(); !counted) return finish(fail(counted.error()));
         if (!trial.ended()) {
-            return loop_.post([this, job = std::weak_ptr(job_->alive)] {
+            return loop_.post([this, job = std::weak_ptr(job_->alive), turn = turn_] {
+                const std::lock_guard hold(*turn);
                 if (!job.expired()) measure_some();
             });
         }
@@ -389,7 +401,8 @@ private:
         if (job_->waits) return;
         if (due) sync();
         if (out.ended()) return;
-        loop_.post([this, job = std::weak_ptr(job_->alive)] {
+        loop_.post([this, job = std::weak_ptr(job_->alive), turn = turn_] {
+            const std::lock_guard hold(*turn);
             if (!job.expired()) write_some();
         });
     }
@@ -397,7 +410,9 @@ private:
     void sync() {
         job_->synced_bytes = job_->out.size();
         job_->syncing = true;
-        auto then = [this, job = std::weak_ptr(job_->alive)](const result<void>& synced) {
+        auto then = [this, job = std::weak_ptr(job_->alive),
+                     turn = turn_](const result<void>& synced) {
+            const std::lock_guard hold(*turn);
             if (job.expired()) return;
             job_->syncing = false;
             if (!synced) return finish(fail(synced.error()));
@@ -411,7 +426,8 @@ private:
     void make_visible() {
         const log_index at = job_->out.written().at;
         if (verifying_ && verifying_->at == at) {
-            return loop_.post([this, job = std::weak_ptr(job_->alive)] {
+            return loop_.post([this, job = std::weak_ptr(job_->alive), turn = turn_] {
+                const std::lock_guard hold(*turn);
                 if (!job.expired()) make_visible();
             });
         }
@@ -440,10 +456,11 @@ private:
     }
 
     std::function<void(result<void>)> guarded(std::function<void(const result<void>&)> then) {
-        return
-            [alive = std::weak_ptr(alive_), then = std::move(then)](const result<void>& outcome) {
-                if (!alive.expired()) then(outcome);
-            };
+        return [alive = std::weak_ptr(alive_), turn = turn_,
+                then = std::move(then)](const result<void>& outcome) {
+            const std::lock_guard hold(*turn);
+            if (!alive.expired()) then(outcome);
+        };
     }
 
     disk& files_;
@@ -456,6 +473,8 @@ private:
     std::atomic<std::uint64_t> in_progress_bytes_ = 0;
     std::optional<verification> verifying_;
     std::map<log_index, std::unique_ptr<checked_reader>> readers_; // of those that peers fetch
+    // Each callback holds it while it runs.
+    std::shared_ptr<std::recursive_mutex> turn_ = std::make_shared<std::recursive_mutex>();
     std::shared_ptr<bool> alive_ =
         std::make_shared<bool>(true); // the lifetime token for pending callbacks
 };
