@@ -104,9 +104,10 @@ verified_moment verify_one(archive_reader& from, attachment_check& attachments, 
     out.unchecked = built->unchecked;
     out.changes = built->changes;
     out.newest_ms = built->image.header.newest.ms();
-    const auto ranges = copier.empty() && has_attachment_table(built->image.objects)
-                            ? from.ranges().value_or(std::vector<time_range>())
-                            : std::vector<time_range>();
+    auto ranges = copier.empty() && has_attachment_table(built->image.objects)
+                      ? from.ranges().value_or(std::vector<time_range>())
+                      : std::vector<time_range>();
+    ranges.push_back({0, from.about().made_ms}); // what was collected then has not expired here
     if (auto good = attachments.check(built->image.objects, ranges, copier, out, how.progress);
         !good)
         out.problem = good.error();

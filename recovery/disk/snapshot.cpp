@@ -225,8 +225,9 @@ public:
           use_(use) {}
     // A replica that has stopped may be destroyed in any thread, while the loop writes a slice.
     ~snapshot_files() override {
-        std::unique_lock hold(*turn_, std::defer_lock);
-        if (!loop_.in_loop_thread()) hold.lock();
+        // The loop itself, which may hold other locks here, never waits. `loop_` may be gone.
+        std::unique_lock hold(*turn_, std::try_to_lock);
+        if (!hold) hold.lock();
         alive_.reset();
         if (job_) job_->alive.reset();
     }
