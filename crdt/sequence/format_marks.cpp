@@ -101,8 +101,8 @@ result<void> write_format_pair(sequence_target& to, std::uint32_t first, std::ui
     // on its side, so the pair also covers what others type at the ends of the part.
     const pair_name name{highest + (highest < UINT64_MAX ? 1 : 0),
                          {to.author(), to.items().next_clock(to.author())}};
-    const auto ended = insert_paired(to, to.items().gap_in_front_of(end),
-                                     head_of(format_mark::role::ends, name, attribute), value());
+    auto ended = insert_paired(to, to.items().gap_in_front_of(end),
+                               head_of(format_mark::role::ends, name, attribute), value());
     if (!ended) return ended;
     return insert_paired(to, to.items().gap_at(first, &extent::points),
                          head_of(format_mark::role::begins, name, attribute), content);

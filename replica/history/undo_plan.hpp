@@ -15,7 +15,7 @@ namespace weft {
 struct back_step {
     std::vector<std::string> path;
     type_id type;
-    action what{};
+    action what = action::write;
     value argument;
     std::int64_t amount = 0;
     bool makes_object = false; // it inserts one new object, which is named when the step is made

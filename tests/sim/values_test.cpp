@@ -33,7 +33,7 @@ struct three : sim::story {
 
     three() { run_ms(2'000); }
     void cut_off(host& one) { partition(std::array{one.name()}, sim_partition::stall); }
-    void heal() {
+    void heal_and_meet() {
         network().heal_all();
         expect_equal(60'000);
     }
@@ -92,7 +92,7 @@ BOOST_FIXTURE_TEST_CASE(an_expiry_goes_with_the_value_that_it_was_set_with, thre
     run_ms(10);
     for (const char* key : {"plan", "written"}) BOOST_REQUIRE(b->lww_register(key).set("paid"));
     set_briefly(a, "lock");
-    heal();
+    heal_and_meet();
     BOOST_REQUIRE(c->lww_register("written").set("paid"));
     run_ms(10'000);
     BOOST_REQUIRE(a.stop());
@@ -115,7 +115,7 @@ BOOST_FIXTURE_TEST_CASE(a_write_replaces_the_increments_that_it_has_seen, three)
     BOOST_REQUIRE(a->lww_register("k").increment(2));
     BOOST_REQUIRE(b->lww_register("k").set(100));
     BOOST_REQUIRE(c->lww_register("k").increment(10));
-    heal();
+    heal_and_meet();
     for (host* one : {&a, &b, &c}) BOOST_TEST(read_at(*one) == "112");
 }
 
@@ -178,7 +178,7 @@ BOOST_FIXTURE_TEST_CASE(a_new_note_under_the_same_key_is_only_itself, three) {
     BOOST_REQUIRE(a->remove("note"));
     BOOST_REQUIRE(a->remove_wins_map("note").put({{"title", "Diary"}}));
     BOOST_REQUIRE(a->remove_wins_map("note").text("body").append("Dear"));
-    heal();
+    heal_and_meet();
     for (host* one : {&a, &b, &c}) {
         auto it = (*one)->remove_wins_map("note");
         BOOST_TEST(it.names().value() == (std::vector<std::string>{"body", "title"}));
@@ -270,7 +270,7 @@ BOOST_FIXTURE_TEST_CASE(a_moment_for_a_deleted_document_leaves_the_new_one, thre
     BOOST_REQUIRE(a->remove("note"));
     BOOST_REQUIRE(a->remove_wins_map("note").put({{"title", "new"}}));
     run_ms(2'000);
-    heal();
+    heal_and_meet();
     BOOST_TEST(b->remove_wins_map("note").exists().value());
 }
 
@@ -344,7 +344,7 @@ BOOST_FIXTURE_TEST_CASE(what_survives_a_remove_keeps_its_expiry_unless_a_write_s
         BOOST_REQUIRE(b->lww_register(key).increment());
     }
     BOOST_REQUIRE(a->lww_register("anew").set(7));
-    heal();
+    heal_and_meet();
     c->snapshot([](const result<snapshot_info>& made) { BOOST_TEST(made.has_value()); });
     run_ms(2'000);
     BOOST_REQUIRE(c.stop());
@@ -366,7 +366,7 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_is_away_keeps_what_it_renews, three) {
     set_clocks(24 * an_hour_ms);
     run_ms(30'000);
     BOOST_TEST(a->status().value().expiry_waits.starts_with("'c' may have renewed"));
-    heal();
+    heal_and_meet();
     BOOST_TEST(a->map("order").names().value() == (std::vector<std::string>{"bread", "tea"}));
 }
 
@@ -375,10 +375,10 @@ BOOST_FIXTURE_TEST_CASE(after_thirty_days_an_absent_member_is_passed_over_with_a
     BOOST_REQUIRE(c->lww_register("k").expire_after(20s));
     expect_equal();
     cut_off(c);
-    set_clocks(29 * 24 * an_hour_ms);
+    set_clocks(an_hour_ms * 24 * 29);
     run_ms(30'000);
     BOOST_TEST(a->status().value().expired_objects == 1U);
-    set_clocks(31 * 24 * an_hour_ms);
+    set_clocks(an_hour_ms * 24 * 31);
     run_ms(30'000);
     BOOST_TEST(records_in(*a) == 0U);
     BOOST_TEST(reported(a, "expiry.removed_without_holder", "1 expired objects"));
@@ -451,7 +451,7 @@ BOOST_FIXTURE_TEST_CASE(a_moved_document_keeps_an_edit_that_the_mover_had_not_se
     BOOST_TEST(move_to_area(*a, {.prefix = "job:", .to = "billing"}).value().keys == 2U);
     BOOST_TEST(a->keys().value().empty());
     run_ms(20'000);
-    heal();
+    heal_and_meet();
     run_ms(20'000);
     for (host* one : {&a, &b, &c}) {
         BOOST_TEST((*one)->map("job:1").names().value() == std::vector<std::string>{"report"});
@@ -472,7 +472,7 @@ BOOST_FIXTURE_TEST_CASE(a_wrong_clock_hides_too_much_and_deletes_nothing, three)
     cut_off(a);
     run_ms(60'000);
     BOOST_TEST(read_at(a) == "nothing", "alone, by its own clock");
-    heal();
+    heal_and_meet();
     run_ms(30'000);
     for (host* one : {&a, &b, &c}) BOOST_TEST(read_at(*one) == "1");
 }
@@ -487,7 +487,7 @@ BOOST_FIXTURE_TEST_CASE(an_extension_counts_also_where_the_remover_was_away, thr
     BOOST_REQUIRE(b->lww_register("k").expire_after(10s));
     run_ms(30'000);
     BOOST_TEST(read_at(b) == "nothing");
-    heal();
+    heal_and_meet();
     BOOST_TEST(read_at(b) == "1");
     set_clocks(2 * an_hour_ms);
     start(a);
