@@ -66,10 +66,11 @@ void disk_guard::on_measured() {
     const bool is_ample = !budget_.is_tight() && !was_low_;
     if (is_ample && !budget_.follows_snapshot()) return;
     const std::uint64_t available = budget_.available_bytes();
+    // The next snapshot grows with what is written, so it is counted more often as the reserve comes near.
     const bool has_news =
         budget_.is_low() != was_low_ || budget_.is_short() != was_short_ ||
         std::max(available, counted_at_bytes_) - std::min(available, counted_at_bytes_) >
-            std::max(budget_.base_bytes() / 4, available / 8);
+            std::max(budget_.base_bytes() / 4, budget_.headroom_bytes() / 8);
     if (is_ample && !has_news) return;
     const instant when = areas_.now().after_ms(has_news                   ? 0
                                                : budget_.refuses_writes() ? refusing_tick_ms
@@ -119,11 +120,9 @@ void disk_guard::count_demand() {
     all.cleaning_bytes = areas_.store().cleaning_bytes();
     all.blocked_copies_bytes = areas_.store().blocked_copies_bytes();
     all.is_read_only = areas_.member().options().read_only;
-    const std::uint64_t snapshot_bytes = all.snapshot_bytes;
     budget_.set_demand(std::move(all));
     disk& files = areas_.member().files();
-    if (budget_.follows_snapshot() && budget_.is_low() &&
-        budget_.fits(disk_use::snapshot, snapshot_bytes) && !files.open(snapshot_room_file))
+    if (budget_.keeps_snapshot_room() && budget_.is_low() && !files.open(snapshot_room_file))
         (void)files.create(snapshot_room_file); // or at the next tick
 }
 

@@ -46,6 +46,10 @@ std::uint64_t disk_budget::reserve_bytes() const {
 
 std::uint64_t disk_budget::available_bytes() const { return less_by(free_, claimed_); }
 
+std::uint64_t disk_budget::headroom_bytes() const {
+    return less_by(available_bytes(), low_bytes());
+}
+
 std::uint64_t disk_budget::floor_bytes(disk_use what, std::uint64_t size) const {
     const std::uint64_t base = base_bytes();
     switch (what) {

@@ -53,7 +53,10 @@ public:
     [[nodiscard]] std::uint64_t reserve_bytes() const;
     // What is free, and not claimed.
     [[nodiscard]] std::uint64_t available_bytes() const;
+    // What may still be written until the disk is low.
+    [[nodiscard]] std::uint64_t headroom_bytes() const;
 
+    [[nodiscard]] bool keeps_snapshot_room() const { return keeps_snapshot_room_; }
     // Whether the size of the next snapshot matters, also while the disk is not tight.
     [[nodiscard]] bool follows_snapshot() const { return is_known() && may_keep_snapshot_room_; }
     [[nodiscard]] bool is_known() const { return size_ > 0; }

@@ -130,6 +130,14 @@ class SmallVolume(Case):
         self.assertEqual(node.ops(*deletions(0, count // 5))[0], 200)
         eventually("room", lambda: node.ops(*readings(20_000, 100))[0] == 200)
 
+    def test_a_fast_writer_does_not_take_the_room_for_a_snapshot(self):
+        node = self.open(14 << 20, "--snapshot-log-bytes", "0")
+        batches = [readings(first, 40) for first in range(0, 2_000, 40)]
+        taken = next(n for n, batch in enumerate(batches) if node.ops(*batch)[0] != 200)
+        self.assertLess(taken * 40 * READING_BYTES, 0.485 * (14 << 20))
+        self.assertEqual(node.ops(*deletions(0, taken * 8))[0], 200)
+        eventually("room", lambda: node.ops(*readings(20_000, 40))[0] == 200)
+
     def test_a_node_that_starts_more_than_half_full_takes_writes(self):
         node = self.open(16 << 20, "--no-keep-snapshot-room", "--snapshot-log-bytes", "0")
         for first in range(0, 2_400, 10):  # 57 % of the volume
