@@ -39,6 +39,9 @@ inline constexpr std::string_view member_ids_key{"\0weft-ids", 9};
 // The bounded counters whose concurrent creations a person has settled: replica/state/hidden_counters.hpp.
 inline constexpr std::string_view settled_counters_key{"\0weft-counters", 14};
 
+// Which counters, texts and lists were lately written anew: replica/state/copy_notes.hpp.
+inline constexpr std::string_view copies_key{"\0weft-copies", 12};
+
 // What each holder has seen expire: replica/history/expiry_reports.hpp.
 inline constexpr std::string_view expiry_reports_key{"\0weft-expired", 13};
 

@@ -156,7 +156,11 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     level_keeper.raise_if_needed(links.devices.get());
     links.claims.announce_id();
     links.expiry.tick();
-    links.tombstone_collection.tick();
+    data.copies.tick();
+    links.tombstone_collection.tick([this] {
+        return tombstone_collection::writing_devices{
+            level_keeper.writing_devices(), links.devices ? &links.devices->table() : nullptr};
+    });
     // A device leaves that to members, because its grant may have ended. If it fails, other members do it.
     for (const auto& map : data.arbiter.losses().take_fragments()) {
         if (!basics.options.is_device()) (void)data.changes.remove_fragment(happened.wall_ms, map);
@@ -238,6 +242,7 @@ instant core::deadline() const {
                      links.presence_channel.due(),
                      links.progress.deadline(),
                      data.indexes.due(),
+                     data.copies.due(),
                      data.pager.due(),
                      data.arbiter.due(),
                      basics.subscribers.following().due(),

@@ -7,6 +7,7 @@
 #include "replica/cluster/old_readers.hpp"
 #include "replica/cluster/priority_check.hpp"
 #include "replica/cluster/rule_keeper.hpp"
+#include "replica/history/copy_keeper.hpp"
 #include "replica/history/indexes.hpp"
 #include "replica/history/pager.hpp"
 #include "replica/history/resolutions.hpp"
@@ -57,6 +58,7 @@ struct history_parts {
     weft::marks marks;
     local_changes changes;
     weft::indexes indexes;
+    copy_keeper copies;
     weft::resolutions resolutions;
     state_transfer transfer;
     weft::pager pager;

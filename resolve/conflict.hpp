@@ -22,6 +22,7 @@ enum class conflict_kind : std::uint8_t {
 // siblings are concurrent, and need no version vector. Some conflicts have other siblings:
 //
 //   write_write of a bounded counter: the value of each counter that was created. Reads give the first
+//   write_write of a counter, text or list: concurrent copies, each as it would read without the others
 //   bound       a register's writes, perhaps only one; or what each replica has added to a counter
 //   type_clash  the types, by name, in the order in which reads choose. Who made them is not known
 struct sibling {

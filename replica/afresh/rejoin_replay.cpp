@@ -227,7 +227,7 @@ result<void> rejoin_replay::write_again(const attempt& at) {
     changes_.lift_budgets();
     const old_change& old = at.old;
     for (std::size_t i = 0; i < old.change.operations.size(); ++i) {
-        if (std::size_t end = behind_expired(old.change.operations, i); end > i) {
+        if (std::size_t end = behind_housekeeping(old.change.operations, i); end > i) {
             i = end - 1;
             continue;
         }

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/state/attachment_table.hpp"
+#include "replica/state/copy_notes.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/vector_codec.hpp"
@@ -81,7 +82,8 @@ bool takes_away(action what) {
            what == action::retract || what == action::erase;
 }
 
-std::size_t behind_expired(std::span<const operation> all, std::size_t at) {
+std::size_t behind_housekeeping(std::span<const operation> all, std::size_t at) {
+    if (writes_claim(all[at])) return all.size();
     if (all[at].type.kind != type_kind::expiry || all[at].what != action::remove) return at;
     std::size_t end = at + 1;
     while (end < all.size() && all[end].path.front() == all[at].path.front() &&
@@ -94,7 +96,7 @@ bool matters(const operation& op, bool of_removed_member) {
     std::string_view key = op.path.front();
     if (!is_reserved(key)) return op.what != action::forget;
     if (key == expiry_reports_key || key == starts_key || key == member_ids_key ||
-        key == level_key || is_attachment_note(op))
+        key == level_key || key == copies_key || is_attachment_note(op))
         return false;
     if (key == forks_key) return written_changes::is_at(op.path);
     // What a removed member has decided for the cluster does not count, unless it takes access away.

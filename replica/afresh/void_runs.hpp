@@ -70,9 +70,9 @@ struct old_change {
     [[nodiscard]] dot id() const { return {branch.origin, change.first}; }
 };
 [[nodiscard]] bool takes_away(action what);
-// Behind the operations from `at` on by which weft removed an expired object; `at` if they are others. The
-// object may live on in the history that stays, and else it is removed there, too.
-[[nodiscard]] std::size_t behind_expired(std::span<const operation> all, std::size_t at);
+// Behind the operations from `at` on by which weft removed an expired object, or took a copy back; `at` if
+// they are others. The history that stays decides such things by itself.
+[[nodiscard]] std::size_t behind_housekeeping(std::span<const operation> all, std::size_t at);
 // False for what weft writes again by itself as it needs it, such as a member's own entry in an area.
 [[nodiscard]] bool matters(const operation& op, bool of_removed_member);
 // Visits the changes that have an operation that matters, in log order.

@@ -7,6 +7,7 @@
 #include "replica/api/moved_attachments.hpp"
 #include "replica/api/unheard_writers.hpp"
 #include "replica/history/undo_plan.hpp"
+#include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
@@ -39,6 +40,7 @@ public:
 
     std::size_t parts = 0;
     std::size_t bytes = 0;
+    bool adds_up = false; // it has written a counter, text or list
 
 private:
     // All objects that have the last name of the path.
@@ -53,6 +55,7 @@ private:
             type_id type = at->key.type();
             if (!is_shown(*at, above, &from_.conflicts)) continue;
             ++parts;
+            adds_up = adds_up || is_plain_counter(type.kind) || is_sequence(type.kind);
             auto done = is_container(type.kind)        ? copy_map(at->value, target)
                         : type.kind == type_kind::list ? copy_list(around, at->value, target)
                         : type.kind == type_kind::text ? copy_text(at->value, target)
@@ -231,6 +234,16 @@ public:
         : what_(what), unheard_(unheard), files_(files), keys_max_(keys_max) {}
 
     result<void> move(transaction& from, transaction& to) {
+        auto done = move_keys(from, to);
+        return done ? to.note_copies(copied_) : done;
+    }
+
+    moved_batch batch;
+    std::size_t looked_at = 0;            // keys that moved or were left
+    std::optional<std::string> failed_at; // the key that failed the transaction
+
+private:
+    result<void> move_keys(transaction& from, transaction& to) {
         for (std::string last = what_.after;;) {
             auto key = key_behind(from, last);
             if (!key) return {};
@@ -254,11 +267,6 @@ public:
         }
     }
 
-    moved_batch batch;
-    std::size_t looked_at = 0;            // keys that moved or were left
-    std::optional<std::string> failed_at; // the key that failed the transaction
-
-private:
     [[nodiscard]] std::string_view new_key(std::string_view key) const {
         return key.substr(what_.strip_prefix ? what_.prefix.size() : 0);
     }
@@ -334,6 +342,8 @@ private:
             types = shown_types(state, path);
             object_copier copier(state, to);
             done = copier.copy_key(key, new_key(key));
+            for (const type_id type : copier.adds_up ? types : std::vector<type_id>())
+                copied_.push_back({{std::string(new_key(key))}, stored_type(type)});
             parts_ += copier.parts;
             batch.bytes += copier.bytes;
             const auto named = files_.of_key(state.objects, key);
@@ -360,6 +370,7 @@ private:
     std::uint64_t file_bytes_ = 0;
     std::size_t keys_max_;
     std::size_t parts_ = 0; // that were written
+    std::vector<copied_object> copied_;
 };
 
 } // namespace

@@ -31,6 +31,9 @@ public:
     [[nodiscard]] result<void> check_known(const object_path& where) const override {
         return to_->check_known(where);
     }
+    result<void> note_copies(std::span<const copied_object> all) override {
+        return to_->note_copies(all);
+    }
     void warn(const char* event, const std::string& subject,
               const std::string& text) const override {
         to_->warn(event, subject, text);

@@ -37,6 +37,10 @@ public:
         return {};
     }
 
+    // The transaction has just written these objects anew. If another replica does the same meanwhile, their
+    // counters, texts and lists then count once. Only a transaction takes note.
+    virtual result<void> note_copies(std::span<const copied_object> /*all*/) { return {}; }
+
     // As replica::id_of. Only a transaction answers.
     [[nodiscard]] virtual result<replica_id> find_member(std::string_view /*name*/) const {
         return fail(errc::invalid_argument, "a bounded counter cannot be in a map");

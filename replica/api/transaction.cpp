@@ -79,6 +79,10 @@ result<void> transaction::resolve(const conflict& seen, const resolution& how) {
     return done;
 }
 
+result<void> transaction::note_copies(std::span<const copied_object> all) {
+    return together([&](store_access&) { return core_.data.copies.note(all); });
+}
+
 result<replica_id> transaction::id_of(std::string_view member) const {
     return core_.links.peers.replica_of(member);
 }

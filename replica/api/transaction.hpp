@@ -56,6 +56,9 @@ public:
     //   bound_exceeded  what is chosen lies outside of the rule's bound
     result<void> resolve(const conflict& seen, const resolution& how);
 
+    // As in store_access. weft's own calls that copy an object do this.
+    result<void> note_copies(std::span<const copied_object> all) override;
+
     // The part of this transaction in an area that `transact` was given; the empty name is the common area.
     // Any other name fails the transaction with invalid_argument.
     [[nodiscard]] transaction& area(std::string_view name);

@@ -443,6 +443,9 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
             made.element =
                 set_type_for(elements_of_json(*content).value_or(std::vector<value>())).element;
         auto written = write_content(all, object_path::parts(path_), made, *content);
+        if (written)
+            written = all.note_copies(
+                std::array{copied_object{owned_path(object_path::parts(path_)), made}});
         if (!written || moment_ms == never_ms) return written;
         return untyped_handle(all, object_path().child(path_.key())).expire_at(moment_ms);
     });

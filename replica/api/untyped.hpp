@@ -100,7 +100,7 @@ public:
     [[nodiscard]] result<std::size_t> index(text_anchor anchor) const;
     // Converts the register of this name, or the registers in the map of this name: JSON arrays into lists or
     // sets, strings into texts, or JSON objects and arrays of them into maps and lists of maps. Returns how
-    // many were converted. Do it at one replica only: two replicas would write everything twice.
+    // many were converted.
     result<std::uint64_t> convert(type_kind to) const;
     // Reads the map of this name as a record: `visit` gets its fields, under the replica's lock. False if
     // nothing is there; wrong_type for another type, and for a field that `visit` refuses.

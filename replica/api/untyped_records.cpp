@@ -166,8 +166,12 @@ result<std::uint64_t> untyped_handle::convert_to_maps() const {
         std::vector<std::string> below;                        // fields and objects
         std::vector<std::pair<std::uint64_t, value>> elements; // that are JSON objects
         std::int64_t moment_ms = never_ms;
+        copied_object copy{{}, {type_kind::list}};
         auto was_read = here.inspect([&](const state_view& now,
                                          std::span<const std::string_view> path) {
+            copy.path = owned_path(path);
+            copy.first_clock = sequence_items_in(now.objects.find_record(path, copy.type))
+                                   .next_clock(author_of(now.self));
             moment_ms = now.objects.moment_of(path_.key());
             if (const object* one = find_shown(now, path, {type_kind::lww_register})) {
                 content = one_value_in(*one, path, {type_kind::lww_register}, now.conflicts);
@@ -198,11 +202,16 @@ result<std::uint64_t> untyped_handle::convert_to_maps() const {
             if (!written) return written;
             ++out;
         }
+        if (auto noted = elements.empty() ? result<void>() : all.note_copies({&copy, 1}); !noted)
+            return noted;
         if (!content || !has_maps(*content) || is_object_name(path_.last())) return {};
         if (!is_known) return is_known;
         ++out;
         result<void> written = here.as(type_id{type_kind::lww_register}).remove();
         if (written) written = write_as_maps(here, *content);
+        const bool is_array = content->as_json().value_or("").starts_with('[');
+        copy = {std::move(copy.path), {is_array ? type_kind::list : type_kind::map}};
+        if (written) written = all.note_copies({&copy, 1});
         if (!written || moment_ms == never_ms) return written;
         return untyped_handle(all, object_path().child(path_.key())).expire_at(moment_ms);
     });

@@ -16,7 +16,7 @@ constexpr std::size_t stretch_bytes = 128U << 10U;
 // False for what weft writes by itself: notes, lists of holders, and the removal of expired objects.
 bool is_users_change(const change_view& change) {
     for (std::size_t at = 0; at < change.operations.size(); ++at) {
-        if (std::size_t end = behind_expired(change.operations, at); end > at) {
+        if (std::size_t end = behind_housekeeping(change.operations, at); end > at) {
             at = end - 1;
             continue;
         }

@@ -21,6 +21,7 @@ struct level_blockers {
     bool awaits_state = false; // which may name further members and devices
     std::vector<device> devices = {};
     device_grants of_all_devices = {}; // only if there is an old one
+    std::vector<device> writers = {};  // all devices that may write somewhere, also new ones
 
     // An area without grants waits for all old devices, because its grant may be yet to come.
     [[nodiscard]] bool hold_back(const std::string& area) const;

@@ -25,8 +25,20 @@ void level_keeper::read_level() {
 
 void level_keeper::take(const std::shared_ptr<const level_blockers>& blockers) {
     blockers_ = blockers;
+    writing_devices_.reset();
     changes_.allow_raising(blockers && !options_.is_device() && !options_.read_only &&
                            !blockers->hold_back(options_.area));
+}
+
+const std::vector<std::string>* level_keeper::writing_devices() {
+    if (!blockers_ || blockers_->awaits_state) return nullptr;
+    if (writing_devices_) return &*writing_devices_;
+    writing_devices_.emplace();
+    for (const level_blockers::device& one : blockers_->writers) {
+        if (!options_.is_common() && one.grants.may_write(options_.area))
+            writing_devices_->push_back(one.name);
+    }
+    return &*writing_devices_;
 }
 
 void level_keeper::raise_if_needed(const device_sessions* devices) {

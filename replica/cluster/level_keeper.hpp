@@ -33,6 +33,8 @@ public:
     [[nodiscard]] const std::shared_ptr<const level_blockers>& blockers() const {
         return blockers_;
     }
+    // The devices that may write in this area; null while they are not known.
+    [[nodiscard]] const std::vector<std::string>* writing_devices();
     // A caller collects attachments here.
     void note_collecting() { has_files_ = is_asked_ = true; }
     // `devices` is null until one has linked.
@@ -51,6 +53,7 @@ private:
     session_teardown& teardown_;
 
     std::shared_ptr<const level_blockers> blockers_;
+    std::optional<std::vector<std::string>> writing_devices_; // by `blockers_`, once asked for
     bool is_raised_ = false;
     bool has_files_ = false;
     bool is_asked_ = false;

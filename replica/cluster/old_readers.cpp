@@ -109,7 +109,11 @@ void old_readers::read_devices(level_blockers& into) {
     reads_devices_at_ =
         step_.now.after_ms(static_cast<std::int64_t>(all.size() / devices_read_per_ms));
     into.devices.clear();
+    into.writers.clear();
     for (const listed_device& one : all) {
+        if (!one.settings.grants.write.empty())
+            into.writers.push_back(
+                {std::string(device_name_prefix) + one.name, {.write = one.settings.grants.write}});
         const auto stated = unstored_.find(one.token_hash);
         if (stated == unstored_.end() ? is_old_device(history_.state(), one.token_hash)
                                       : stated->second < format_level)

@@ -394,8 +394,11 @@ void device_door::send_terms(session_id id, std::optional<stored_rules> lacked) 
     guest& one = found->second;
     one.told_waits = waits_of(account, false);
     one.told_loss_ms = accepted_loss_ms_of(account);
-    channels_.send(id, device_terms{text_of_settings(account.settings), one.told_waits,
-                                    restored_ms_, one.told_loss_ms, std::move(lacked)});
+    one.told_of_notes = blockers_->members.empty();
+    std::string settings = text_of_settings(account.settings);
+    if (one.told_of_notes) settings += copy_notes_line;
+    channels_.send(id, device_terms{std::move(settings), one.told_waits, restored_ms_,
+                                    one.told_loss_ms, std::move(lacked)});
 }
 
 void device_door::send_heartbeat(session_id id, std::uint64_t pong) {
@@ -454,6 +457,7 @@ void device_door::watch(session_id id, instant now, bool rereads) {
                  now.ms_since(one.pinged) >= door_ping_ms;
     if (pings) one.pinged = now;
     if (one.told_waits != waits_of(account, false) ||
+        one.told_of_notes != blockers_->members.empty() ||
         (rereads && one.told_loss_ms != accepted_loss_ms_of(account)))
         send_terms(id);
     if (pings) send_heartbeat(id, 0);

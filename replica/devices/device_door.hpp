@@ -89,6 +89,7 @@ private:
         instant sends_since = instant::never(); // data has come, but no heartbeat behind it
         std::vector<device_wait> told_waits = {};
         std::uint64_t told_loss_ms = 0;
+        bool told_of_notes = false; // copy_notes_line
         std::pair<std::uint64_t, std::uint64_t> told_rules =
             {}; // revision and version, in the Hello
     };

@@ -104,7 +104,14 @@ bool own_device::forget(const std::vector<session_id>& links) {
 
 bool own_device::follow_newest() {
     device_settings told = read_settings(terms_.back().terms.settings);
-    return std::exchange(invitation_.settings, told) != told;
+    const bool notes = terms_.back().terms.settings.ends_with(copy_notes_line);
+    const bool notes_otherwise = std::exchange(invitation_.notes_copies, notes) != notes;
+    return std::exchange(invitation_.settings, told) != told || notes_otherwise;
+}
+
+bool own_device::notes_copies_in(std::string_view area) const {
+    std::lock_guard hold(mutex_);
+    return invitation_.notes_copies && invitation_.settings.grants.may_write(area);
 }
 
 result<void> own_device::store(disk& files) const {

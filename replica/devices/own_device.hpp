@@ -23,6 +23,8 @@ public:
     // forbidden, with the remedy.
     [[nodiscard]] result<void> check_read(std::string_view area) const;
     [[nodiscard]] result<void> check_write(std::string_view area) const;
+    // Whether members take its notes of copies there.
+    [[nodiscard]] bool notes_copies_in(std::string_view area) const;
     // The areas that its grants name exactly.
     [[nodiscard]] std::vector<std::string> named_areas() const;
     [[nodiscard]] own_device_status status() const;

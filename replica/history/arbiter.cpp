@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/reserved_key.hpp"
 #include "base/reused.hpp"
+#include "replica/state/copy_notes.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/state/paging/cold_keys.hpp"
@@ -43,6 +44,7 @@ void arbiter::follow_rules() {
     if (!conflicts_.rules().empty()) readers_.shut();
     subscribers_.set_rules_version(conflicts_.rules().version());
     unmatched_.follow(conflicts_.rules());
+    follow_copies();
 }
 
 // ---- the start
@@ -55,6 +57,7 @@ void arbiter::had_rules_since(std::optional<log_index> at) {
 void arbiter::load(const keyspace& state, log_index at, hlc newest) {
     decided_.records = rules_since_ && *rules_since_ <= at;
     conflicts_.load(state, newest.ms());
+    follow_copies();
 }
 
 void arbiter::replay_reaches(log_index run) {
@@ -116,10 +119,42 @@ void arbiter::examine(const keyspace& state, const operation& op, dot at, hlc st
     if (where || conflicts_.rules().may_bound(op.path, op.type) ||
         (removes && (op.path.size() > 1 || !conflicts_.in_memory().empty())))
         touch(state, op, at, stamp, where);
+    if (!conflicts_.has_rival_copies() || !conflicts_.copies()->has_rivals_in(op.path[0])) return;
+    for (std::size_t depth = 1; depth <= op.path.size(); ++depth) {
+        conflict_index::place above{owned_path(op.path.first(depth)),
+                                    depth == op.path.size() ? op.type : type_id{type_kind::list}};
+        if (conflicts_.copies()->rivals().contains(above)) touched_.push_back({std::move(above)});
+    }
+}
+
+void arbiter::note_copies(const operation& op) {
+    touched_.push_back({{owned_path(op.path), op.type}});
+    if (op.what != action::resolve) return;
+    touched_.back().who = op.extra->who;
+    touched_.back().settles = op.extra->settles;
+}
+
+// The touched fields of `copies_key` give way to the places that they are about.
+void arbiter::read_copy_notes(const keyspace& state) {
+    std::vector<std::string> fields;
+    bool is_whole = false;
+    for (conflict_index::touched& one : touched_) {
+        if (one.where.path.front() != copies_key) continue;
+        is_whole = is_whole || one.where.path.size() == 1;
+        fields.push_back(one.where.path.back());
+        if (one.who.empty() || conflicts_.copies() == nullptr) continue;
+        one.where = conflicts_.copies()->place_of(fields.back()).value_or(one.where);
+    }
+    if (fields.empty()) return;
+    std::erase_if(touched_, [](const auto& one) { return one.where.path.front() == copies_key; });
+    for (const conflict_index::place& where : conflicts_.read_copy_notes(state, fields, is_whole))
+        touched_.push_back({where});
+    follow_copies();
 }
 
 void arbiter::touch(const keyspace& state, const operation& op, dot at, hlc stamp,
                     contested where) {
+    if (op.path.front() == copies_key) return; // see note_copies
     if (op.path.front() == settled_counters_key) {
         touched_.push_back({{owned_path(op.path.last(1)), {type_kind::bounded_counter}}});
         if (op.what != action::resolve) return; // a reset has written it again
@@ -167,6 +202,7 @@ void arbiter::settle_unrecorded(const keyspace& state, std::uint64_t at_ms) {
 }
 
 void arbiter::settle(const keyspace& state, log_index run, std::uint64_t at_ms) {
+    read_copy_notes(state);
     // A place may have been touched several times. The entry of a resolution is kept.
     std::sort(touched_.begin(), touched_.end(), [](const auto& a, const auto& b) {
         return std::tie(a.where, b.who) < std::tie(b.where, a.who);
@@ -190,6 +226,7 @@ void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms,
                       const std::optional<std::vector<std::string>>& keys) {
     std::size_t before = begin_decisions();
     conflicts_.rebuild(state, at_ms, decided_, keys);
+    follow_copies();
     end_decisions(before, run, hlc::at_ms(at_ms));
     unmatched_.sample(state);
     if (!has_fork_notes(state)) return;

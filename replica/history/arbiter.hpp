@@ -55,8 +55,13 @@ public:
 
     // An operation was applied, and left `where` contested.
     void note(const keyspace& state, const operation& op, dot at, hlc stamp, contested where) {
-        if (where || !conflicts_.rules().empty() || op.what == action::remove)
+        if (where || examines_all_ || op.what == action::remove)
             examine(state, op, at, stamp, where);
+    }
+    // An operation is applied below `copies_key`.
+    void note_copies(const operation& op);
+    [[nodiscard]] std::set<conflict_index::place> take_copy_news() {
+        return conflicts_.take_copy_news();
     }
     // Whether the change touched places that may be in conflict. If so, call `settle` when the change ends.
     [[nodiscard]] bool is_touched() const { return !touched_.empty(); }
@@ -101,6 +106,10 @@ public:
 
 private:
     void follow_rules();
+    void follow_copies() {
+        examines_all_ = !conflicts_.rules().empty() || conflicts_.has_rival_copies();
+    }
+    void read_copy_notes(const keyspace& state);
     void decide_anew(log_index run, std::uint64_t at_ms);
     void examine(const keyspace& state, const operation& op, dot at, hlc stamp, contested where);
     void touch(const keyspace& state, const operation& op, dot at, hlc stamp, contested where);
@@ -125,6 +134,7 @@ private:
     std::optional<log_index> rules_since_ = log_index{}; // at the start
     std::optional<log_index> adopted_at_;
     bool decides_anew_ = false;
+    bool examines_all_ = false; // any write may change a conflict
 };
 
 } // namespace weft

@@ -176,7 +176,7 @@ result<void> history::apply_own(const operation& op) {
     readers_.close(); // until the change ends or is rolled back
     note_sums(op);
     if (is_reserved(op.path.front())) [[unlikely]]
-        reserved_.note(op);
+        note_reserved(op);
     if (state_.expiries().had_carried() && moved_document(state_, op.path.front()) != nullptr)
         arbiter_.documents().note_moved(op.path.front());
     contested found = own_.apply(op, state_, applied_);
@@ -199,7 +199,7 @@ void history::apply_pending(bool at_end) {
         state_, applied_, at_end, readers,
         [this](const operation& op, dot at, hlc stamp, contested where) {
             if (is_reserved(op.path.front())) [[unlikely]]
-                reserved_.note(op);
+                note_reserved(op);
             note_for_followers(op, at, where);
             own_.note_key(at, where);
             arbiter_.note(state_, op, at, stamp, where);
@@ -426,7 +426,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
                 evict_within_run(hot_bytes, change.stamp, replaying)) [[unlikely]]
                 left.forget_places();
             if (is_reserved(op.path.front())) [[unlikely]]
-                reserved_.note(op);
+                note_reserved(op);
             if (op.what == action::transfer && ids_.rights().spends(op.extra->to))
                 came_.rights = true;
             if (op.type.kind == type_kind::bounded_counter) came_.counters = true;

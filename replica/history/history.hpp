@@ -266,8 +266,8 @@ public:
     // What a replica that has `has` lacks of the log. Beyond 1,000 runs, changes and bytes are estimated.
     [[nodiscard]] missing_part lacked_by(const version_vector& has) const;
 
-    // Whether a reserved key other than `expiry_reports_key` and `attachments_key` may have changed since the
-    // last `take_reserved_change`.
+    // Whether a reserved key other than `expiry_reports_key`, `copies_key` and `attachments_key` may have
+    // changed since the last `take_reserved_change`.
     [[nodiscard]] bool reserved_changed() const { return reserved_.has_settings(); }
     bool take_reserved_change() { return reserved_.take_settings(); }
     [[nodiscard]] auto take_changed_devices() { return reserved_.take_devices(); }
@@ -312,6 +312,10 @@ private:
     void hide_expired();
     void report_clash(const operation& settling, const change_view& of, replica_id origin);
     void note_sums(const operation& op);
+    void note_reserved(const operation& op) {
+        reserved_.note(op);
+        if (op.path.front() == copies_key) arbiter_.note_copies(op);
+    }
     [[nodiscard]] incarnation own_incarnation() const;
     void notify_local(const open_change::made& change, std::vector<object_change> objects);
     void log_run(const run_header& header, const shared_bytes& in, run_hash hash);

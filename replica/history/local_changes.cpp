@@ -518,7 +518,8 @@ result<void> local_changes::apply_reserved(operation&& op) {
     const std::string_view key = op.path.front();
     if (device_.is_one && key == attachments_key) {
         if (auto may = check_attaching_on_device(op); !may) return may;
-    } else if (device_.is_one && key != starts_key && !is_note_of_device(op, options_.name)) {
+    } else if (device_.is_one && key != starts_key && key != copies_key &&
+               !is_note_of_device(op, options_.name)) {
         return fail(errc::forbidden, "a device cannot change the settings of an area or of the "
                                      "cluster: do that at a member");
     }

@@ -14,10 +14,10 @@ class reserved_news {
 public:
     // The replay has ended with this state.
     void start(const keyspace& state) { attachments_ = {has_attachment_table(state)}; }
-    // Reports of expiry come every second, and nobody has to read the other keys again for them.
+    // Reports of expiry and notes of copies come often, and nobody has to read the other keys again for them.
     void note(const operation& op) {
         if (op.path.front() != attachments_key) {
-            if (op.path.front() == expiry_reports_key) return;
+            if (op.path.front() == expiry_reports_key || op.path.front() == copies_key) return;
             has_settings_ = true;
             return note_device(op);
         }

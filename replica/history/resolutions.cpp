@@ -28,8 +28,9 @@ operation resolving(std::span<const std::string_view> path, type_id type, confli
 } // namespace
 
 resolutions::resolutions(const engine_options& options, const own_ids& ids, const arbiter& arbiter,
-                         history& history, local_changes& changes)
-    : options_(options), ids_(ids), arbiter_(arbiter), history_(history), changes_(changes) {}
+                         history& history, local_changes& changes, copy_keeper& copies)
+    : options_(options), ids_(ids), arbiter_(arbiter), history_(history), changes_(changes),
+      copies_(copies) {}
 
 struct resolutions::piece {
     std::vector<std::string> path;
@@ -65,18 +66,29 @@ result<void> resolutions::resolve(const conflict& seen, const resolution& how) {
     if (clash) return resolve_clash(now->what, how);
     if (seen.type.kind == type_kind::bounded_counter) return resolve_creations(now->what, how);
 
+    if (now->is_of_copies()) {
+        if (auto done = copies_.settle(now->what, how); !done || is_sequence(seen.type.kind))
+            return done;
+    }
+
     operation settles =
         resolving(path, seen.type, seen.kind, how.who.empty() ? options_.name : how.who);
     if (is_plain_counter(seen.type.kind)) {
-        auto wanted = how.content ? how.content->as_int() : std::nullopt;
+        const std::optional<value>& chosen =
+            now->is_of_copies() && taken != nullptr ? taken->content : how.content;
+        auto wanted = chosen ? chosen->as_int() : std::nullopt;
         if (!wanted) {
-            return fail(errc::invalid_argument,
-                        "a counter beyond its bound must be settled with a whole number");
+            return fail(
+                errc::invalid_argument,
+                now->is_of_copies()
+                    ? "copies of a counter are settled by taking one, or with a whole number"
+                    : "a counter beyond its bound must be settled with a whole number");
         }
-        if (auto within = check_bound(path, seen.type, *wanted); !within) return within;
-        if (auto done = set_counter(path, seen.type, *wanted); !done) return done;
-        settles.argument = *how.content;
-        return changes_.apply(std::move(settles));
+        auto done = check_bound(path, seen.type, *wanted);
+        if (done) done = set_counter(path, seen.type, *wanted);
+        if (done) done = copies_.note(std::array{copied_object{seen.path, seen.type}});
+        settles.argument = *wanted;
+        return !done || now->is_of_copies() ? done : changes_.apply(std::move(settles));
     }
     settles.argument = value::absent();
     if (taken != nullptr && taken->content) settles.argument = *taken->content;
@@ -97,8 +109,7 @@ result<void> resolutions::check_bound(std::span<const std::string_view> path, ty
                                           "' cannot be settled with that value: " + why);
 }
 
-// Resets the counter, and adds the amount that it shall have. If two replicas do so at once, neither takes
-// back what the other adds.
+// Resets the counter, and adds the amount that it shall have. That is a copy, which the caller notes.
 result<void> resolutions::set_counter(std::span<const std::string_view> path, type_id type,
                                       std::int64_t amount) {
     const object* there = history_.objects().find_record(path, type);
@@ -216,10 +227,12 @@ result<void> resolutions::resolve_clash(const conflict& seen, const resolution& 
     if (auto found = find_content(*history_.objects().find(path, chosen), chosen, at, content);
         !found)
         return found;
+    std::vector<copied_object> counters;
     for (piece& each : content) {
         std::vector<std::string_view> where = path_views(each.path);
         if (is_plain_counter(each.type.kind)) {
             if (auto done = set_counter(where, each.type, each.amount); !done) return done;
+            counters.push_back({each.path, each.type});
             continue;
         }
         operation again;
@@ -229,6 +242,7 @@ result<void> resolutions::resolve_clash(const conflict& seen, const resolution& 
         again.argument = std::move(each.content);
         if (auto done = changes_.apply(std::move(again)); !done) return done;
     }
+    if (auto noted = copies_.note(counters); !noted) return noted;
     for (type_id other : types) {
         if (other == chosen) continue;
         operation removal;

@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/history/arbiter.hpp"
+#include "replica/history/copy_keeper.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
@@ -15,7 +16,7 @@ namespace weft {
 class resolutions {
 public:
     resolutions(const engine_options& options, const own_ids& ids, const arbiter& arbiter,
-                history& history, local_changes& changes);
+                history& history, local_changes& changes, copy_keeper& copies);
 
     // `seen` is the conflict as the person saw it. outdated: it is another one by now, and nothing was done.
     [[nodiscard]] result<void> resolve(const conflict& seen, const resolution& how);
@@ -38,6 +39,7 @@ private:
     const arbiter& arbiter_;
     history& history_;
     local_changes& changes_;
+    copy_keeper& copies_;
 };
 
 } // namespace weft

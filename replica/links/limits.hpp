@@ -17,4 +17,7 @@ inline constexpr std::int64_t detour_open_ms_max = 15'000; // until both ends ha
 inline constexpr std::int64_t detour_report_ms_max = 2'000;
 inline constexpr std::size_t detour_areas_at_once = 16; // that one call asks about
 
+// A note of a copy waits so long for a device that may have made the same copy.
+inline constexpr std::int64_t copy_note_ms = std::int64_t{30} * 86'400'000;
+
 } // namespace weft::limits

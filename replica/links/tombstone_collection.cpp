@@ -1,9 +1,13 @@
 #include "replica/links/tombstone_collection.hpp"
 
 #include "base/limits.hpp"
+#include "base/reserved_key.hpp"
 #include "replica/links/limits.hpp"
+#include "replica/state/copy_notes.hpp"
 
 #include <algorithm>
+#include <ranges>
+#include <tuple>
 
 namespace weft {
 namespace {
@@ -29,11 +33,13 @@ const summed_register* sums_at(const map_store& root, const std::vector<std::str
 } // namespace
 
 tombstone_collection::tombstone_collection(const engine_options& options, step_context& step,
-                                           const own_ids& ids, history& history,
-                                           local_changes& changes, const membership& membership,
-                                           const peers& peers, detours& detours, expiry& expiry)
-    : options_(options), step_(step), ids_(ids), history_(history), changes_(changes),
-      membership_(membership), peers_(peers), detours_(detours), expiry_(expiry) {}
+                                           const own_ids& ids, const arbiter& arbiter,
+                                           history& history, local_changes& changes,
+                                           const membership& membership, const peers& peers,
+                                           detours& detours, expiry& expiry)
+    : options_(options), step_(step), ids_(ids), arbiter_(arbiter), history_(history),
+      changes_(changes), membership_(membership), peers_(peers), detours_(detours),
+      expiry_(expiry) {}
 
 void tombstone_collection::find_all(const map_store& in, place& path) {
     for (const auto& child : in.children()) {
@@ -60,36 +66,92 @@ std::set<replica_id> tombstone_collection::ended_ids() const {
     return out;
 }
 
-// The ended ids of which no holder has more than is here. Of a complete mesh only the first member by name
-// finds any.
-std::set<replica_id> tombstone_collection::complete_ids(std::set<replica_id> ended) {
-    if (ended.empty() || !membership_.knows_members()) return {};
+// Of a complete mesh only the first member by name hears all.
+bool tombstone_collection::have_holders_answered(const std::function<void(const session&)>& hear) {
+    if (!membership_.knows_members()) return false;
     std::vector<std::string> others = expiry_.holders();
     std::erase(others, options_.name);
     for (const peer_entry& p : peers_) {
         if (peers_.is_member(p) && !p.listed) others.push_back(p.shown_name());
     }
     auto has_answered = [&](session& s) {
-        std::erase_if(ended, [&](replica_id id) {
-            return s.their_applied.at(id) > history_.applied().at(id);
-        });
+        hear(s);
         if (s.detour) return asked_ && asked_->has_stated(s);
         const bool goes_first =
             peers_[*s.peer].listed && membership_.complete_mesh() && s.name < options_.name;
         return s.caught_up && !(goes_first && s.is_full());
     };
     const holder_poll of_linked(detours_, detour_purpose::background, step_.now);
-    if (!(asked_ ? asked_->unanswered(others, has_answered)
-                 : of_linked.unanswered_so_far(others, has_answered))
-             .empty())
-        return {};
+    return (asked_ ? asked_->unanswered(others, has_answered)
+                   : of_linked.unanswered_so_far(others, has_answered))
+        .empty();
+}
+
+// The ended ids of which no holder has more than is here.
+std::set<replica_id> tombstone_collection::complete_ids(std::set<replica_id> ended) {
+    auto hear = [&](const session& s) {
+        std::erase_if(ended, [&](replica_id id) {
+            return s.their_applied.at(id) > history_.applied().at(id);
+        });
+    };
+    if (ended.empty() || !have_holders_answered(hear)) return {};
     return ended;
+}
+
+// Notes that a conflict needs stay. Older notes go first, because newer ones may have superseded them.
+void tombstone_collection::remove_notes(const map_store& all, const writing_devices& devices) {
+    if (devices.names == nullptr) return;
+    auto hear = [this](const session& s, version_vector& heard) {
+        heard.meet(history_.applied().covers(s.their_applied) ? s.their_applied : version_vector());
+    };
+    version_vector at_devices = history_.applied();
+    std::set<std::string_view> unheard(devices.names->begin(), devices.names->end());
+    if (devices.linked != nullptr) {
+        for (const auto& [id, s] : *devices.linked) {
+            if (s.open && unheard.erase(s.name) > 0) hear(s, at_devices);
+        }
+    }
+    if (!unheard.empty()) at_devices = {};
+
+    const conflict_index& conflicts = arbiter_.conflicts();
+    std::set<dot> in_conflict;
+    for (const auto& [where, rivals] : conflicts.copies()->rivals()) {
+        const auto open = conflicts.in_memory().find(where);
+        if (open == conflicts.in_memory().end() || !open->second.is_of_copies()) continue;
+        for (const rival_copy& one : rivals) in_conflict.insert(one.note);
+    }
+    const auto needed = conflicts.copies()->names_around(in_conflict);
+    const std::int64_t now_ms = history_.now_ms();
+    auto age_ms = [now_ms](hlc stamp) { return now_ms - static_cast<std::int64_t>(stamp.ms()); };
+    std::vector<std::tuple<hlc, dot, std::string>> ripe;
+    for (const child_entry& one : all.children()) {
+        const auto* write = one.value.writes() == nullptr ? nullptr : latest(*one.value.writes());
+        if (write != nullptr && !needed.contains(note_name_in(one.key.name())) &&
+            (at_devices.covers(write->at) || age_ms(write->payload.at) > limits::copy_note_ms))
+            ripe.emplace_back(write->payload.at, write->at, one.key.name());
+    }
+    if (ripe.empty()) return;
+    std::ranges::sort(ripe);
+    version_vector at_holders = history_.applied();
+    if (!have_holders_answered([&](const session& s) { hear(s, at_holders); })) {
+        notes_await_holders_ = age_ms(std::get<hlc>(ripe.front())) > asking_pause_ms_min;
+        return;
+    }
+    std::erase_if(ripe, [&](const auto& one) { return !at_holders.covers(std::get<dot>(one)); });
+    has_unseen_step_ = ripe.size() > forgotten_at_once;
+    (void)changes_.make(step_.wall_ms, [&] { // or at the next look
+        result<void> done;
+        for (const auto& [stamp, at, name] : ripe | std::views::take(forgotten_at_once)) {
+            if (done) done = changes_.write_reserved(copies_key, {{name}, {}});
+        }
+        return done;
+    });
 }
 
 // If every holder asked, n members would open n * n detours.
 void tombstone_collection::plan_poll() {
     if (!to_check_.empty()) return;
-    if (waiting_for_links_.empty()) {
+    if (waiting_for_links_.empty() && !notes_await_holders_) {
         asked_.reset();
         askings_ = 0;
     } else if (asked_) {
@@ -129,10 +191,20 @@ instant tombstone_collection::next_poll() const {
     return std::max(next_poll_, step_.started.after_ms(limits::tombstone_poll_ms));
 }
 
-void tombstone_collection::tick() {
-    if (!history_.objects().may_hold_sums()) return asked_.reset();
-    if (step_.now < next_poll() || options_.is_device()) return;
+void tombstone_collection::look(const std::function<writing_devices()>& devices) {
+    if (options_.is_device()) return;
+    const bool has_notes = arbiter_.conflicts().copies() != nullptr && !options_.read_only &&
+                           copy_notes_in(history_.objects()) != nullptr;
+    has_unseen_step_ = has_notes && step_.now < next_poll();
+    if (step_.now < next_poll()) return;
     next_poll_ = step_.now.after_ms(limits::tombstone_poll_ms);
+    notes_await_holders_ = false;
+    if (has_notes) remove_notes(*copy_notes_in(history_.objects()), devices());
+    if (history_.objects().may_hold_sums()) forget_sums();
+    plan_poll();
+}
+
+void tombstone_collection::forget_sums() {
     std::set<replica_id> ended = ended_ids();
     history::taken_sums taken = history_.take_taken_sums();
     to_check_.merge(taken.at);
@@ -149,13 +221,13 @@ void tombstone_collection::tick() {
         if (!check_place(next.value(), ended, complete)) waiting_for_links_.insert(std::move(next));
     }
     if (!to_check_.empty()) next_poll_ = step_.now.after_ms(1);
-    plan_poll();
 }
 
 // Leftovers of ended ids wait for links, and links bring steps.
 instant tombstone_collection::due() const {
-    bool waits = history_.objects().may_hold_sums() &&
-                 (!to_check_.empty() || asked_ || history_.has_taken_sums());
+    bool waits =
+        asked_ || has_unseen_step_ ||
+        (history_.objects().may_hold_sums() && (!to_check_.empty() || history_.has_taken_sums()));
     return waits && !options_.is_device() ? next_poll() : instant::never();
 }
 

@@ -123,7 +123,9 @@ void local_member::on_rules_changed() {
 }
 
 void local_member::configure(core& locked) {
-    if (device_) locked.data.changes.follow_quota(device_->own().status().settings.quota);
+    if (!device_) return;
+    locked.data.changes.follow_quota(device_->own().status().settings.quota);
+    locked.data.copies.allow_notes(device_->own().notes_copies_in(locked.basics.options.area));
 }
 
 void local_member::complete_summary(driver& engine, area_summary& summary) {

@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/state/attachment_table.hpp"
+#include "replica/state/copy_notes.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/limits.hpp"
 #include "replica/state/operation_checks.hpp"
@@ -186,7 +187,7 @@ private:
             if (!is_plain || !keeps_start_marks(op, at))
                 refuse(rule::start_marks, errc::forbidden,
                        "it writes or removes a start mark out of turn");
-        } else if (!is_plain || !(is_note_of_device(op, here_.device) ||
+        } else if (!is_plain || !(is_note_of_device(op, here_.device) || writes_copy_note(op) ||
                                   is_attaching_of_device(op, here_.device, here_.state))) {
             refuse(rule::reserved_key, errc::forbidden, "a device cannot change weft's own keys");
         }

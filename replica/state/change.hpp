@@ -5,6 +5,7 @@
 #include "resolve/conflict.hpp"
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -99,6 +100,14 @@ struct operation {
 [[nodiscard]] inline std::int64_t moment_in(const operation& op) {
     return op.argument.as_time_ms().value_or(never_ms);
 }
+
+// An object that a change has written anew, where readers saw none of its type.
+struct copied_object {
+    std::vector<std::string> path;
+    type_id type;
+    // If set, only the writer's items from this clock on are the copy, and none of the objects in them.
+    std::optional<std::uint64_t> first_clock = {};
+};
 
 // The member that a replica id belongs to. The first run of each id states it.
 struct incarnation {

@@ -6,6 +6,7 @@
 #include "replica/state/hidden_counters.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/state/paging/cold_keys.hpp"
+#include "replica/state/rival_copies.hpp"
 #include "replica/types/devices.hpp"
 #include "resolve/decision_pass.hpp"
 
@@ -192,6 +193,9 @@ std::optional<open_conflict> conflict_index::conflict_at(const keyspace& state, 
     const object* there = state.find(path, type);
     if (there == nullptr) return std::nullopt;
     if (const auto* writes = there->writes()) return conflict_at(path, type, *writes);
+    if (has_rival_copies()) {
+        if (auto copied = conflict_of_copies(state, {owned_path(path), type})) return copied;
+    }
     if (const auto* rows = std::get_if<counter_store>(&there->data()))
         return conflict_at(path, type, *rows);
     const auto* created = std::get_if<bounded_store>(&there->data());
@@ -325,6 +329,8 @@ reading conflict_index::read(const keyspace& state, const place& where) const {
         out.values.emplace_back(rows->read());
     } else if (const auto* created = std::get_if<bounded_store>(&there->data())) {
         out.values.emplace_back(created->chosen()->read());
+    } else if (is_sequence(where.type.kind)) {
+        out.values.push_back(shown_items(there->as<sequence_store>().items(), where.type.kind));
     }
     return out;
 }
@@ -334,15 +340,17 @@ void conflict_index::note(touched&& at, std::optional<open_conflict> now, const 
                           std::string_view settles, std::uint64_t stamp_ms, outcome& out) {
     auto known = open_.find(at.where);
     bool was = known != open_.end();
+    if (now && now->is_of_copies()) copies_->news.insert(at.where);
     bool resolved = !at.who.empty();
     bool unchanged = was && now && same_siblings(known->second.what, now->what);
     // A resolution is reported even if the conflict looks as before, as a clash does in which each type was
     // written again.
     if (!resolved && (unchanged || (!was && !now))) return;
     // A bound that stays crossed was decided when it was crossed. Further writes by the same replicas decide
-    // nothing. The same holds for bounded counters that were created at once.
+    // nothing. The same holds for bounded counters that were created at once, and for copies.
     bool stays_crossed = was && now && !resolved &&
                          (at.where.type.kind == type_kind::bounded_counter ||
+                          (known->second.is_of_copies() && now->is_of_copies()) ||
                           (known->second.what.kind == conflict_kind::bound &&
                            now->what.kind == conflict_kind::bound));
     if (out.records && (resolved || (was && known->second.waits() && !now))) {
@@ -516,6 +524,12 @@ std::vector<conflict_index::place> conflict_index::contested_in(const keyspace& 
     walk(
         state.root_of(key), path, [&](type_id type) { out.push_back({owned_path(path), type}); },
         key);
+    if (!has_rival_copies()) return out;
+    const copy_index::rival_map& rivals = copies_->rivals();
+    for (auto at = rivals.lower_bound({{std::string(key)}, whole_name});
+         at != rivals.end() && at->first.path.front() == key; ++at) {
+        if (!std::ranges::contains(out, at->first)) out.push_back(at->first);
+    }
     return out;
 }
 
@@ -536,12 +550,12 @@ void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outc
                              const std::optional<std::vector<std::string>>& keys) {
     const decision_pass pass;
     unpark_changed(state, keys);
-    std::vector<place> before;
-    for (const auto& [where, one] : open_) before.push_back(where);
-    for (place& where : before) {
+    std::set<place> before = read_copy_notes(state, {}, true);
+    for (const auto& [where, one] : open_) before.insert(where);
+    for (const place& where : before) {
         const read_scope pins(state);
         auto now = conflict_at(state, path_views(where.path), where.type);
-        note({std::move(where)}, std::move(now), state, settled_within_state, stamp_ms, out);
+        note({where}, std::move(now), state, settled_within_state, stamp_ms, out);
     }
     std::vector<std::string_view> path;
     auto look = [&](type_id type) {
@@ -562,18 +576,23 @@ void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outc
 void conflict_index::load(const keyspace& state, std::uint64_t newest_ms) {
     const decision_pass pass;
     std::vector<std::string_view> path;
-    walk_all(
-        state, path,
-        [&](type_id type) {
-            auto found = conflict_at(state, path, type);
-            if (!found) return;
-            for (const sibling& s : found->what.siblings)
-                found->since_ms = std::max(found->since_ms, s.stamp.ms());
-            if (found->since_ms == 0) found->since_ms = newest_ms;
-            count(*found, true);
-            open_.emplace(place{owned_path(path), type}, std::move(*found));
-        },
-        [&](std::string_view key) { park(state, key); });
+    auto look = [&](type_id type) {
+        auto found = conflict_at(state, path, type);
+        if (!found) return;
+        for (const sibling& s : found->what.siblings)
+            found->since_ms = std::max(found->since_ms, s.stamp.ms());
+        if (found->since_ms == 0) found->since_ms = newest_ms;
+        const auto [at, is_new] = open_.emplace(place{owned_path(path), type}, std::move(*found));
+        if (is_new) count(at->second, true);
+        if (at->second.is_of_copies()) copies_->news.insert(at->first);
+    };
+    for (const place& where : read_copy_notes(state, {}, true)) {
+        const read_scope pins(state);
+        path = path_views(where.path);
+        look(where.type);
+    }
+    path.clear();
+    walk_all(state, path, look, [&](std::string_view key) { park(state, key); });
 }
 
 // Other rules give each conflict another id, so subscribers hear of each, also if it reads as before.

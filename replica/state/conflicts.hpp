@@ -9,10 +9,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace weft {
+
+class copy_index; // copy_notes.hpp
 
 // A conflict that is there now, and what the rules of this replica make of it.
 struct open_conflict {
@@ -21,6 +24,11 @@ struct open_conflict {
     std::uint64_t since_ms = 0; // Unix milliseconds: since when this replica knows it
 
     [[nodiscard]] bool waits() const { return !made.read; } // for a person
+    // Whether its siblings are concurrent copies of a counter, text or list.
+    [[nodiscard]] bool is_of_copies() const {
+        return what.kind == conflict_kind::write_write && !is_register(what.type.kind) &&
+               what.type.kind != type_kind::bounded_counter;
+    }
 };
 
 // The event that subscribers get for a conflict, also for one that a rule resolves.
@@ -168,6 +176,16 @@ public:
     static void for_each_of_both(const conflict_index& one, const conflict_index& other,
                                  const pair_visitor& visit);
 
+    // The notes of copies; null if the state has had none.
+    [[nodiscard]] const copy_index* copies() const { return copies_.get(); }
+    // Whether some counter, text or list has concurrent copies. Then each write to it needs an `update`.
+    [[nodiscard]] bool has_rival_copies() const;
+    // Reads these fields of `copies_key` again, or all. Gives the places that then need an `update`.
+    [[nodiscard]] std::set<place>
+    read_copy_notes(const keyspace& state, std::span<const std::string> fields, bool all = false);
+    // The conflicts between copies that were checked since the last call.
+    [[nodiscard]] std::set<place> take_copy_news();
+
     // Parks what can be parked of the keys that were packed since the last call. No place may be unsettled.
     void park_packed(const keyspace& state);
     // Another state is going to take the place of this one, and `rebuild` follows.
@@ -239,6 +257,12 @@ private:
                   const std::function<void(std::string_view)>& after_key) const;
     void count(const open_conflict& one, bool comes);
 
+    // conflicts_copies.cpp
+    [[nodiscard]] copy_index& own_copies();
+    [[nodiscard]] std::optional<open_conflict> conflict_of_copies(const keyspace& state,
+                                                                  const place& where) const;
+    void unpark_key(const keyspace& state, std::string_view key);
+
     // conflicts_parked.cpp
     using found_conflicts = std::vector<std::pair<place, open_conflict>>;
     struct parked_key {
@@ -277,6 +301,7 @@ private:
     std::size_t hiding_values_ = 0;
     std::uint64_t bytes_ = 0;
     parked_keys parked_;
+    std::shared_ptr<copy_index> copies_;
 };
 
 // All that a read of a replica looks at.

@@ -53,6 +53,13 @@ result<void> check_restorable(const state_view& now, std::span<const std::string
             path.size() == replaced.size() ? where.type : container_of(path[replaced.size()]);
         if (outermost.kind == type_kind::list_objects && type.kind == type_kind::list)
             outermost = type;
+        if (const auto open = all.in_memory().find(where); outermost == stored_type(type) &&
+                                                           open != all.in_memory().end() &&
+                                                           open->second.is_of_copies())
+            return fail(errc::outdated,
+                        shown(path) +
+                            " has concurrent copies, and an undo would bring back all as one. "
+                            "Settle the conflict first, or write without the undo_stack");
         const object* there = outermost == stored_type(type) && is_register(where.type.kind)
                                   ? now.objects.find(path, where.type)
                                   : nullptr;

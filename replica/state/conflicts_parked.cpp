@@ -1,5 +1,6 @@
 // How a conflict_index keeps the conflicts of packed keys out of memory.
 #include "replica/state/conflicts.hpp"
+#include "replica/state/copy_notes.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 
 #include <algorithm>
@@ -97,6 +98,7 @@ void conflict_index::park(const keyspace& state, std::string_view key) {
         if (!may_be_parked(end->second)) return;
     }
     if (first == end || !state.is_paged() || !state.cold()->is_cold(key)) return;
+    if (has_rival_copies() && copies_->has_rivals_in(key)) return;
     parked_key parked;
     const std::uint64_t before_bytes = bytes_;
     for (auto at = first; at != end; ++at) {

@@ -213,7 +213,7 @@ std::string text_of_invitation(const invitation& what) {
         body.text(*field);
     body.varint(what.addresses.size());
     for (const std::string& url : what.addresses) body.text(url);
-    body.text(text_of_settings(what.settings));
+    body.text(text_of_settings(what.settings).append(what.notes_copies ? copy_notes_line : ""));
     byte_writer out;
     out.u32(crc32c(body.view()));
     out.raw(body.view());
@@ -246,7 +246,9 @@ result<invitation> read_invitation(std::string_view text) {
     std::size_t count = in.count(1);
     for (std::size_t i = 0; i < count && in.good(); ++i)
         out.addresses.emplace_back(in.text(limits::url_bytes_max));
-    out.settings = read_settings(in.text(invitation_bytes_max));
+    const std::string_view settings = in.text(invitation_bytes_max);
+    out.settings = read_settings(settings);
+    out.notes_copies = settings.ends_with(copy_notes_line);
     if (!in.good() || plain_device_name(out.name) != out.name || out.token.empty() || count == 0 ||
         count > limits::invitation_addresses_max)
         return refuse("was not made by 'weft device add'");

@@ -24,6 +24,10 @@ namespace weft {
 [[nodiscard]] std::vector<std::string> values_in_lines(std::string_view text,
                                                        std::string_view word);
 
+// A member adds this line to the settings that it tells a device, if all members take notes of copies from
+// devices. Those of 0.6.0 refuse a run with one.
+inline constexpr std::string_view copy_notes_line = "copy-notes yes\n";
+
 // All that a device needs to begin.
 struct invitation {
     std::string name; // without device_name_prefix
@@ -31,7 +35,8 @@ struct invitation {
     std::vector<std::string> addresses;
     std::string pin; // of the key that the listeners for devices show
     std::string token;
-    device_settings settings; // so that the device can work before it has reached a member
+    device_settings settings;  // so that the device can work before it has reached a member
+    bool notes_copies = false; // a member has said copy_notes_line
 
     bool operator==(const invitation&) const = default;
 };

@@ -53,7 +53,8 @@ namespace weft {
 // Whether a device has to be within its quota of bytes for this operation.
 [[nodiscard]] inline bool needs_quota(const operation& op) {
     return adds_state(op.what) && op.what != action::forget && op.type.kind != type_kind::expiry &&
-           (!is_reserved(op.path.front()) || op.path.front() == attachments_key);
+           (!is_reserved(op.path.front()) || op.path.front() == attachments_key ||
+            op.path.front() == copies_key);
 }
 
 } // namespace weft

@@ -1,6 +1,8 @@
 #pragma once
+#include "replica/state/content_hash.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
+#include "replica/trees/stored_places.hpp"
 #include "replica/undo/recorded_step.hpp"
 
 #include <optional>
@@ -31,6 +33,15 @@ namespace weft {
         if (find_shown(now, path.first(depth + 1), here) == nullptr) return depth;
     }
     return path.size();
+}
+
+// As in content_hash.hpp, with the places that the object has.
+[[nodiscard]] inline object_summary summary_of(const state_view& now,
+                                               std::span<const std::string_view> path, type_id type,
+                                               const object& there) {
+    const bool is_record = type.kind == type_kind::map && path.size() == 1;
+    return summary_of(now, path, type, there,
+                      is_record ? places_in(there, path[0], now.conflicts) : value());
 }
 
 } // namespace weft

@@ -56,7 +56,7 @@ struct object_removal {
 // Of a record, of an object in a list, or of whatever an undo has written again. It goes back as a whole or
 // not at all, so that nobody is left with a fragment. Later writes of the transaction below it are no parts.
 struct object_creation {
-    std::uint64_t content_hash = 0;    // replica/undo/content_hash.hpp
+    std::uint64_t content_hash = 0;    // replica/state/content_hash.hpp
     std::int64_t moment_ms = never_ms; // the expiry of an object with a key of its own
     // As a node of a tree: its parent, and the orphans that named its key before it was made.
     std::string parent = {};

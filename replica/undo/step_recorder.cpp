@@ -6,7 +6,6 @@
 #include "replica/state/restorable.hpp"
 #include "replica/state/withdrawn_maps.hpp"
 #include "replica/trees/kept_outline.hpp"
-#include "replica/undo/content_hash.hpp"
 #include "replica/undo/part_reading.hpp"
 
 #include <algorithm>

@@ -6,7 +6,6 @@
 #include "replica/trees/kept_outline.hpp"
 #include "replica/trees/stored_places.hpp"
 #include "replica/trees/tree_editor.hpp"
-#include "replica/undo/content_hash.hpp"
 #include "replica/undo/part_reading.hpp"
 
 #include <algorithm>
@@ -172,6 +171,7 @@ public:
                 return done;
             }
         }
+        if (auto noted = all_.note_copies(restored_); !noted) return noted;
         std::ranges::reverse(report_.kept);
         for (const std::string& sha256 : references_) {
             if (!find_attachment_entry(now().objects, sha256))
@@ -600,6 +600,8 @@ private:
         for (const back_step& one : plan.steps) {
             if (auto done = write_again(one); !done) return done;
         }
+        if (std::ranges::any_of(plan.steps, &back_step::adds_up))
+            restored_.push_back({part_->path, part_->type});
         const auto* map = std::get_if<map_store>(&change.around.children().begin()->value.data());
         if (map != nullptr && map->creations() != nullptr) renew_document(*map->creations());
         return {};
@@ -644,6 +646,7 @@ private:
     const step_part* part_ = nullptr; // that is taken back
     std::vector<std::string_view> path_;
     std::set<std::vector<std::string>> kept_paths_;
+    std::vector<copied_object> restored_;
     std::map<std::vector<std::string>, why_kept> lost_; // objects that later parts have found gone
     std::set<std::string> references_;                  // to attachments, in what has come back
 };

@@ -4,6 +4,7 @@
 #include "replica/history/member_ids.cpp"
 #include "replica/history/merge_losses.cpp"
 #include "replica/history/removed_documents.cpp"
+#include "replica/history/copy_keeper.cpp"
 #include "replica/history/durability.cpp"
 #include "replica/history/expiry_reports.cpp"
 #include "replica/history/held_back.cpp"

@@ -1,4 +1,3 @@
-#include "replica/undo/content_hash.cpp"
 #include "replica/undo/recorded_step.cpp"
 #include "replica/undo/step_history.cpp"
 #include "replica/undo/step_recorder.cpp"

@@ -20,11 +20,11 @@ struct object_summary {
     std::size_t remove_operations = 1; // about how many its removal takes
 };
 
-// `there` is the object at `path`, and readers see it.
+// `there` is the object at `path`, and readers see it. `places` are those of a record in a tree, or null.
 //
 //   cost   O(size of the object)
 [[nodiscard]] object_summary summary_of(const state_view& now,
                                         std::span<const std::string_view> path, type_id type,
-                                        const object& there);
+                                        const object& there, const value& places);
 
 } // namespace weft

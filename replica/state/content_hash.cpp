@@ -1,9 +1,8 @@
-#include "replica/undo/content_hash.hpp"
+#include "replica/state/content_hash.hpp"
 
 #include "crdt/sequence/sequence_target.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
-#include "replica/trees/stored_places.hpp"
 
 #include <xxhash.h>
 
@@ -18,8 +17,15 @@ public:
     content_writer(const conflict_index& conflicts, std::span<const std::string_view> path)
         : conflicts_(conflicts), path_(path.begin(), path.end()) {}
 
+    // A node of a tree that has moved back has its parent again, but another rank and other former places.
+    void note_place(const value& stored) {
+        if (stored == value()) return;
+        const std::vector<node_place> places = decode_places(stored);
+        if (places.empty()) return encode(out_, stored); // a field of the application
+        if (places.front().parent != tree_top) summary_.parent = places.front().parent;
+    }
+
     void write(const map_store& around, type_id type, const object& one) {
-        if (type.kind == type_kind::map && path_.size() == 1) note_place(one);
         if (is_container(type.kind)) return write_map(one.as<map_store>());
         if (is_register(type.kind)) {
             summary_.has_siblings = summary_.has_siblings || one.writes()->size() > 1;
@@ -61,15 +67,6 @@ private:
         path_.pop_back();
         if (out_.size() == begin) return out_.shrink_to(before);
         out_.varint(out_.size() - begin);
-    }
-
-    // A node of a tree that has moved back has its parent again, but another rank and other former places.
-    void note_place(const object& record) {
-        const value stored = places_in(record, path_.front(), conflicts_);
-        const std::vector<node_place> places = decode_places(stored);
-        if (!places.empty() && places.front().parent != tree_top)
-            summary_.parent = places.front().parent;
-        if (places.empty() && stored != value()) encode(out_, stored); // a field of the application
     }
 
     void write_map(const map_store& map) {
@@ -122,8 +119,9 @@ private:
 } // namespace
 
 object_summary summary_of(const state_view& now, std::span<const std::string_view> path,
-                          type_id type, const object& there) {
+                          type_id type, const object& there, const value& places) {
     content_writer content(now.conflicts, path);
+    content.note_place(places);
     content.write(*now.objects.around(path), type, there);
     return content.take();
 }
