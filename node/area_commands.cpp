@@ -109,7 +109,7 @@ void describe_move(CLI::App& app, const chosen_command& chosen) {
                            "  weft area move --key job:7 --area tech:1 --to tech:2";
     area.footer(examples + "\n  weft area remove site:42");
     move.footer(examples +
-                "\n\nRun it at one member that holds both areas. A summary comes first. After an "
+                "\n\nRun it at a member that holds both areas. A summary comes first. After an "
                 "interruption, run it again.\nExit status: 0 all moved, 2 some keys were left.");
     node_and_area(move, args.from.dir, args.from.area);
     auto* prefix =

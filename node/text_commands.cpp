@@ -13,7 +13,7 @@ void describe_texts(CLI::App& app, const chosen_command& chosen) {
         "Example:\n  weft convert user:42\n  weft convert notes --type text\n  weft convert "
         "order:7 --type map"
         "\n\nKEY is a register, "
-        "or a map with such registers. Do it at one member: two would write everything twice.");
+        "or a map with such registers.");
     one_key_options(convert, converted.to);
     field_option(convert, converted.to.fields);
 

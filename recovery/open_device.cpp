@@ -61,8 +61,10 @@ result<std::optional<invitation>> choose_invitation(disk& files, const std::stri
                                                 "', and the invitation is for '" + given->name +
                                                 "': give the device a directory of its own");
     }
-    if (stored && *stored && (*stored)->token == given->token)
+    if (stored && *stored && (*stored)->token == given->token) {
         given->settings = (*stored)->settings;
+        given->notes_copies = (*stored)->notes_copies;
+    }
     // Members with the same key are the same cluster, which a restore may have renamed.
     if (stored && *stored && (*stored)->pin == given->pin) given->cluster = (*stored)->cluster;
     return std::move(*given);

@@ -43,10 +43,9 @@ struct moved_batch {
 // is one change in both areas. So each key is in exactly one of the areas, also after a crash. An interrupted
 // move can be started again.
 //
-// Each object is written anew, with its type and the value that readers see here. Run a move at one member
-// only: two moves would count counters twice, and write texts and lists twice. If another replica writes to a
-// key meanwhile, that write stays in `from`. The files that a key names are copied, and the call blocks for
-// that.
+// Each object is written anew, with its type and the value that readers see here. Two such copies in one
+// area count once. If another replica writes to a key meanwhile, that write stays in `from`. The files that a
+// key names are copied, and the call blocks for that.
 //
 //   for (weft::area_move what{.prefix = "site:42:", .to = "site:42"};;) {
 //       auto batch = weft::move_to_area(r, what);

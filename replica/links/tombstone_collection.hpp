@@ -12,7 +12,7 @@
 namespace weft {
 
 // Owns the registers whose leftovers (crdt/summed_register.hpp) this replica may have to end. Decides when it
-// says `forget`.
+// says `forget`, and when it removes notes of copies (state/copy_notes.hpp).
 //
 //   own rows     cannot grow once this replica has seen the write that took them
 //   ended ids    an id has ended if it has a successor, or if its member was removed. Its rows can grow only

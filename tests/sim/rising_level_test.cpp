@@ -1,4 +1,6 @@
 #include "replica/areas/area_frame.hpp"
+#include "replica/state/copy_notes.hpp"
+#include "replica/undo/undo_stack.hpp"
 #include "tests/sim/attaching.hpp"
 #include "tests/sim/device_story.hpp"
 #include "tests/sim/editing_proxy.hpp"
@@ -138,6 +140,25 @@ BOOST_AUTO_TEST_CASE(a_raised_cluster_refuses_an_old_member_until_it_is_upgraded
     upgrade(shop);
     expect_count(hub, "", 5);
     BOOST_TEST(bold_in(shop, "") == "one");
+}
+
+BOOST_AUTO_TEST_CASE(a_device_writes_no_note_of_a_copy_while_an_old_member_might_refuse_it) {
+    const editing_proxy proxy(*this, "sim:hub", posing_as_old("shop"));
+    host& shop = open("shop", {"proxy"});
+    host& tablet = open_device("tablet", {.write = {"a"}}, {"sim:hub-door"});
+    write_note(hub, "a");
+    auto undo_leaves_note = [&] {
+        undo_stack edits(tablet->area("a"));
+        BOOST_REQUIRE(edits.transact("Delete", [](transaction& t) { return t.remove("note"); }));
+        BOOST_REQUIRE(edits.undo());
+        bool out = false;
+        BOOST_REQUIRE(tablet->area("a").read(
+            [&](const keyspace& state) { out = copy_notes_in(state) != nullptr; }));
+        return out;
+    };
+    BOOST_TEST(!undo_leaves_note());
+    upgrade(shop);
+    BOOST_TEST(undo_leaves_note());
 }
 
 BOOST_AUTO_TEST_CASE(an_old_device_holds_back_its_areas_and_those_without_a_grant) {

@@ -160,6 +160,7 @@ std::string command_line(const world_options& options) {
     if (options.devices) out += " --devices";
     if (options.reach) out += " --reach";
     if (options.relays) out += " --relays";
+    if (options.copies) out += " --copies";
     if (options.encrypted) out += " --encrypted";
     if (options.presence) out += " --presence";
     if (options.areas) out += options.one_disk_lost ? " --one-disk-lost" : " --areas";

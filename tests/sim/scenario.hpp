@@ -61,6 +61,7 @@ struct world_options {
     bool devices = false;       // a device_world
     bool reach = false;         // a sparse_world; with `areas`, their offices stand in a line
     bool relays = false;        // a relay_world
+    bool copies = false;        // a copy_world
     // With `areas` and `print`, the state of all hosts is printed at the first problem, and then again.
     std::optional<std::int64_t> dump_at_ms = {};
     std::int64_t go_on_ms = 0;                   // after the first problem

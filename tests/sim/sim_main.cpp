@@ -1,4 +1,5 @@
 #include "tests/sim/area_world.hpp"
+#include "tests/sim/copy_world.hpp"
 #include "tests/sim/device_world.hpp"
 #include "tests/sim/relay_world.hpp"
 #include "tests/sim/shrink.hpp"
@@ -65,6 +66,10 @@ outcome run_here(const world_options& options) {
         relay_world world(options);
         return run_and_tell(world);
     }
+    if (options.copies) {
+        copy_world world(options);
+        return run_and_tell(world);
+    }
     if (options.reach) {
         sparse_world world(options);
         return run_and_tell(world);
@@ -116,7 +121,8 @@ void write_trace(world_options options, const std::string& ending) {
 
 void shrink_and_tell(const world_options& failing, const outcome& how) {
     // These end with their first problem, and --verbose tells each change.
-    if (failing.values || failing.devices || failing.reach || failing.relays) return;
+    if (failing.values || failing.devices || failing.reach || failing.relays || failing.copies)
+        return;
     auto fails = [&how](const world_options& smaller) {
         outcome now = run_apart(smaller, "/dev/null");
         return !now.good && now.failure == how.failure;
@@ -137,6 +143,7 @@ void choose_kind(world_options& options) {
     options.values = turn == 4 || turn == 11;
     options.devices = turn == 6;
     options.reach = turn == 2;
+    options.copies = turn == 15;
     options.encrypted = options.seed % 5 == 0 && !options.values && !options.reach;
 }
 
@@ -167,11 +174,12 @@ int usage(const char* wrong) {
         "  --reach          a sparse network under all plans; 4 to 24 members, or --replicas\n"
         "                   With areas, the offices reach each other only along a line\n"
         "  --relays         claims, elections, waits and a healing device, behind dying relays\n"
+        "  --copies         members and devices move, convert, settle and undo the same at once\n"
         "  --presence       members put entries and publish messages; also with --plans, --areas\n"
         "  --encrypted      directories have keys; not with --values\n"
         "  --mixed          of 16 seeds two have areas, two values, one devices, one all "
         "features,\n"
-        "                   and one --reach; every fifth is encrypted. The default\n"
+        "                   one --reach and one --copies; every fifth is encrypted. The default\n"
         "  --verbose        prints what replicas report\n"
         "  --cache-bytes N  every replica packs the keys beyond that budget\n"
         "  --shrink         after a failure and its trace, finds a smaller world that fails so\n"
@@ -207,6 +215,7 @@ int main(int count, char** words) {
                                              {"--devices", &options.devices},
                                              {"--reach", &options.reach},
                                              {"--relays", &options.relays},
+                                             {"--copies", &options.copies},
                                              {"--mixed", &mixed},
                                              {"--shrink", &shrinks},
                                              {"--no-fork", &stays_here}};

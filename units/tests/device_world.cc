@@ -2,5 +2,6 @@
 #include "tests/sim/device_workload.cpp"
 #include "tests/sim/device_world.cpp"
 #include "tests/sim/device_world_checks.cpp"
+#include "tests/sim/copy_world.cpp"
 #include "tests/sim/relay_world.cpp"
 #include "tests/sim/roaming_liar.cpp"

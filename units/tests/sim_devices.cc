@@ -1,5 +1,6 @@
 // The stories about devices.
 #include "tests/sim/admitted_runs_test.cpp"
+#include "tests/sim/copies_test.cpp"
 #include "tests/sim/device_life_test.cpp"
 #include "tests/sim/device_fleet_test.cpp"
 #include "tests/sim/device_healing_test.cpp"
