@@ -240,8 +240,7 @@ result<void> copy_keeper::take_back(const place& where, const standing_copy& own
     const copied_part& part = own.of.part;
     operation reset = operation_on(path, where.type, action::reset);
     reset.extra = std::make_unique<operation_extra>();
-    reset.extra->rows =
-        counter_store({own.of.note.replica, part.end, part.sum, part.end, part.sum});
+    reset.extra->rows = counter_store({own.of.note.replica, 0, 0, part.end, part.sum});
     return history_.apply_own(reset);
 }
 
