@@ -65,7 +65,7 @@ void copy_world::build() {
 }
 
 void copy_world::cut_all() {
-    for (const host* one : all_) world_.partition({one->name()}, sim_partition::stall);
+    for (const host* one : all_) world_.partition(std::vector{one->name()}, sim_partition::stall);
 }
 
 void copy_world::meet() {
@@ -183,7 +183,8 @@ void copy_world::compare(way how, const expected& model) {
         map_handle job = (*at)->area("work").map(key_);
         const std::int64_t minutes = job.counter("minutes").read().value_or(-1);
         const std::string notes = job.text("notes").str().value_or("?");
-        const auto steps = job.list<std::string>("steps").elements().value_or({"?"});
+        const auto steps =
+            job.list<std::string>("steps").elements().value_or(std::vector<std::string>{"?"});
         const bool is_right =
             !model.is_there ? minutes == 0 && notes.empty() && steps.empty()
                             : minutes == original_minutes + model.minutes &&
