@@ -47,8 +47,11 @@ void copy_world::build() {
         replica_options options{.name = name, .peers = {"sim:a", "sim:b", "sim:c"}};
         std::erase(options.peers, "sim:" + name);
         options.listen_devices = {"sim:" + name + "-door"};
-        options.conflict_rules =
-            rules::make({{.key = "settle*", .field = "minutes", .max = value(100)}}).value();
+        options.conflict_rules = rules::make({{.key = "settle*",
+                                               .field = "minutes",
+                                               .type = type_kind::counter,
+                                               .max = value(100)}})
+                                     .value();
         start(std::move(options), true);
     }
     world_.run_ms(10'000);
@@ -202,6 +205,7 @@ void copy_world::compare(way how, const expected& model) {
 
 void copy_world::play_round(way how) {
     write_original(how);
+    world_.run_ms(1'000);
     meet();
     cut_all();
     expected model;
