@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <bit>
 
 namespace weft {
@@ -124,12 +125,13 @@ map_store::map_store() = default;
 map_store::map_store(const map_store&) = default;
 map_store::map_store(map_store&& other) noexcept
     : children_(std::move(other.children_)), live_(std::exchange(other.live_, 0)),
-      kinds_(std::exchange(other.kinds_, 0U)), partial_(std::exchange(other.partial_, false)),
-      of_list_(other.of_list_) {}
+      losses_(other.losses_), kinds_(std::exchange(other.kinds_, 0U)),
+      partial_(std::exchange(other.partial_, false)), of_list_(other.of_list_) {}
 map_store& map_store::operator=(const map_store&) = default;
 map_store& map_store::operator=(map_store&& other) noexcept {
     children_ = std::move(other.children_);
     live_ = std::exchange(other.live_, 0);
+    losses_ = other.losses_;
     kinds_ = std::exchange(other.kinds_, 0U);
     partial_ = std::exchange(other.partial_, false);
     of_list_ = other.of_list_;
@@ -147,7 +149,13 @@ map_store map_store::of_list(bool partial) {
     map_store out;
     out.partial_ = partial;
     out.of_list_ = true;
+    out.note_loss();
     return out;
+}
+
+void map_store::note_loss() {
+    static constinit std::atomic<std::uint32_t> last{0};
+    if (of_list_) losses_ = last.fetch_add(1, std::memory_order_relaxed) + 1;
 }
 
 bool map_store::empty() const { return children_.empty(); }
@@ -186,17 +194,20 @@ void map_store::erase(const child_ref& child) {
     if (const object* there = find(child)) {
         live_ -= there->live() ? 1 : 0;
         children_.erase(child);
+        note_loss();
     }
 }
 
 bool map_store::settle(const child_ref& child, const object& there, bool was_live) {
     bool lives = there.live();
     live_ = live_ + (lives ? 1 : 0) - (was_live ? 1 : 0);
+    if (was_live && !lives) note_loss();
     if (there.empty() && !partial_) children_.erase(child);
     return lives != was_live;
 }
 
 void map_store::change_children(const std::function<void(const child_key&, object&)>& change) {
+    note_loss();
     children_.erase_if([&](auto& child) {
         live_ -= child.value.live() ? 1 : 0;
         change(child.key, child.value);
@@ -267,8 +278,7 @@ void map_store::encode_to(byte_writer& out) const {
 }
 
 map_store map_store::decode_from(byte_reader& in, std::size_t depth, bool of_list) {
-    map_store out;
-    out.of_list_ = of_list;
+    map_store out = of_list ? map_store::of_list() : map_store();
     if (depth > limits::map_depth_max) in.reject("maps nested too deep");
     std::uint8_t form = in.u8();
     if (form > 1) in.reject("unknown form of a map");

@@ -235,6 +235,8 @@ public:
     [[nodiscard]] const children_type& children() const { return children_; }
     // How many children readers see. O(1).
     [[nodiscard]] std::size_t live_children() const { return live_; }
+    // Of list_objects: a number that no other state has, but for those that have only gained live children.
+    [[nodiscard]] std::uint32_t losses() const { return losses_; }
     // Whether readers see this map: it has a live child, or it is a document that was created.
     [[nodiscard]] bool live() const { return live_ > 0 ? !of_list_ : creations() != nullptr; }
     // False if no child of that kind was ever here.
@@ -271,13 +273,15 @@ public:
 
 private:
     [[nodiscard]] const creation_store* find_creations() const;
+    void note_loss();
     template <seen Mine, seen Theirs>
     void join_children(const map_store& other, const Mine& my_seen, const Theirs& their_seen);
     void join_documents(const map_store& other, const any_seen& my_seen,
                         const any_seen& their_seen);
 
     children_type children_;
-    std::size_t live_ = 0;
+    std::uint32_t live_ = 0;
+    std::uint32_t losses_ = 0;
     std::uint32_t kinds_ = 0; // bit k: a child of kind k was put here, at some time
     bool partial_ = false;
     bool of_list_ = false;
@@ -477,6 +481,7 @@ void map_store::join(const map_store& other, const Mine& my_seen, const Theirs& 
 template <seen Mine, seen Theirs>
 void map_store::join_children(const map_store& other, const Mine& my_seen,
                               const Theirs& their_seen) {
+    note_loss();
     if (partial_ && !other.partial_) partial_ = false;
     if (!other.partial_) {
         // Every child that the other side does not name has been removed there, as far as it has

@@ -3,7 +3,6 @@
 #include "crdt/sequence/object_name.hpp"
 
 #include <algorithm>
-#include <unordered_set>
 
 namespace weft {
 
@@ -13,19 +12,21 @@ bool is_moved(item_id item, const value* element) {
 }
 
 list_content::list_content(const sequence& items,
-                           const std::function<bool(std::string_view)>& has_content)
+                           const std::function<bool(std::string_view)>& has_content,
+                           std::optional<objects_version> version)
     : items_(&items) {
     if (!items.has_moved_objects()) return;
-    std::unordered_set<std::string_view> seen(items.size().points);
-    std::uint32_t place = 0;
-    items.for_each_shown(0, [&](item_id item, std::string_view, const value* element) {
-        auto name = element == nullptr ? std::nullopt : element->as_object();
-        if (name &&
-            ((is_moved(item, element) && !has_content(*name)) || !seen.insert(*name).second))
-            hidden_.push_back(place);
-        ++place;
+    items.moved().check(version, [&](std::string_view name) {
+        std::vector<item_id> all = items.items_naming(name);
+        const bool is_shown = has_content(name);
+        if (is_shown && all.size() == 1) return false;
+        if (!is_shown) std::erase(all, item_in_object_name(name));
+        const auto first = static_cast<std::ptrdiff_t>(hidden_.size());
+        for (const item_id item : all) hidden_.push_back(items.position_of(item).points);
+        if (is_shown) hidden_.erase(std::min_element(hidden_.begin() + first, hidden_.end()));
         return true;
     });
+    std::ranges::sort(hidden_);
 }
 
 std::uint32_t list_content::place_of(std::uint32_t position) const {

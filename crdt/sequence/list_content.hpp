@@ -19,14 +19,16 @@ namespace weft {
 // first item only, and does not show a moved object that has no content. A *position* counts the elements
 // that are shown; a *place* counts all items that are not erased.
 //
-//   cost      O(1) to make if no object was ever moved, else one pass over the list
+//   cost      O(log n) to make for each hidden place. The same for each moved object, unless a `version`
+//             shows that none has lost its content since the last time
 //   lifetime  borrows the items, and is invalid after the next edit
 class list_content {
 public:
     // Shows every item, as a text does.
     list_content(const sequence& items) : items_(&items) {}
     // `has_content` is asked about moved objects, by their names.
-    list_content(const sequence& items, const std::function<bool(std::string_view)>& has_content);
+    list_content(const sequence& items, const std::function<bool(std::string_view)>& has_content,
+                 std::optional<objects_version> version = {});
 
     // All items, also those that are not shown.
     [[nodiscard]] const sequence& items() const { return *items_; }

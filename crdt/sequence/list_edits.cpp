@@ -34,12 +34,9 @@ std::vector<item_range> all_items_of(const list_content& list,
                 return false;
             });
     }
-    if (objects.empty()) return out;
-    list.items().for_each_shown(0, [&](item_id item, std::string_view, const value* element) {
-        if (element != nullptr && objects.contains(element->as_object().value_or("")))
-            add(item, {});
-        return true;
-    });
+    for (const std::string_view name : objects) {
+        for (const item_id item : list.items().items_naming(name)) add(item, {});
+    }
     return out;
 }
 
@@ -130,12 +127,9 @@ result<void> keep_if_empty(sequence_target& to, std::string_view object) {
     if (!items.has_moved_objects() || to.has_content(object) ||
         items.is_shown(item_in_object_name(object)))
         return {};
-    std::uint32_t place = 0;
-    items.for_each_shown(0, [&](item_id, std::string_view, const value* element) {
-        if (element != nullptr && element->as_object() == object) return false;
-        ++place;
-        return true;
-    });
+    std::uint32_t place = items.size().points;
+    for (const item_id item : items.items_naming(object))
+        place = std::min(place, items.position_of(item).points);
     if (place == items.size().points) return {};
     std::vector<value> fresh{unnamed_object(type_in_object_name(object))};
     return insert_at_place(to, place, fresh);

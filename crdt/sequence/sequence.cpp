@@ -1,7 +1,6 @@
 #include "crdt/sequence/sequence.hpp"
 
 #include "base/check.hpp"
-#include "crdt/sequence/list_content.hpp"
 
 namespace weft {
 namespace {
@@ -151,9 +150,18 @@ std::string_view sequence::text_of(const run_entry& of) const {
     return std::string_view(authors_[of.author].text).substr(of.at, of.bytes);
 }
 
+std::span<const value> sequence::values_of(const run_entry& of) const {
+    return std::span(authors_[of.author].values).subspan(of.at, of.bytes);
+}
+
+void sequence::forget_moved(const run_entry& gone) {
+    if (moved_.is_used() && gone.kind == item_kind::element)
+        moved_.erase(id_of({gone.author, gone.clock}), values_of(gone));
+}
+
 std::uint64_t sequence::content_bytes(const run_entry& of) const {
     if (of.kind == item_kind::text) return of.bytes;
-    return bytes_of(std::span(authors_[of.author].values).subspan(of.at, of.bytes));
+    return bytes_of(values_of(of));
 }
 
 item_run sequence::view(const run_entry& of) const {
@@ -164,7 +172,7 @@ item_run sequence::view(const run_entry& of) const {
     } else if (of.kind == item_kind::text) {
         out.text = text_of(of);
     } else {
-        out.values = std::span(authors_[of.author].values).subspan(of.at, of.bytes);
+        out.values = values_of(of);
     }
     return out;
 }
@@ -363,10 +371,7 @@ void sequence::write(const item_run& what, std::uint32_t in_front_of) {
         fresh.units = static_cast<std::uint32_t>(what.items());
         fresh.at = static_cast<std::uint32_t>(by.values.size());
         fresh.bytes = static_cast<std::uint32_t>(what.values.size());
-        for (item_id item = what.first; const value& one : what.values) {
-            has_moved_objects_ = has_moved_objects_ || is_moved(item, &one);
-            ++item.clock;
-        }
+        if (what.kind == item_kind::element) moved_.add(what.first, what.values, what.deleted);
         has_paired_marks_ = has_paired_marks_ || what.is_paired_mark();
         append_to(by.values, what.values);
         typed_ = add(fresh, in_front_of);
@@ -534,6 +539,7 @@ void sequence::hide(std::uint32_t number, cut from, cut to) {
     typed_ = none;
     run_entry part = runs_[number].front(to).rest(from);
     part.deleted = true;
+    forget_moved(part);
     std::uint64_t size = content_bytes(part);
     dead_bytes_ += size;
     live_bytes_ -= size;
@@ -598,6 +604,7 @@ void sequence::retract(item_id from) {
         if (kept > 0) number = split(number, kept);
         const run_entry& gone = runs_[number];
         std::uint64_t size = content_bytes(gone);
+        if (!gone.deleted) forget_moved(gone);
         if (gone.kind == item_kind::text) {
             if (gone.at + gone.bytes == by.text.size()) by.text.resize(gone.at);
         } else {
@@ -619,6 +626,7 @@ void sequence::restore(const item_range& items) {
         std::uint64_t size = content_bytes(here);
         dead_bytes_ -= size;
         live_bytes_ += size;
+        if (here.kind == item_kind::element) moved_.add(id_of({who, here.clock}), values_of(here));
         set_deleted(number, false);
     }
 }
@@ -628,7 +636,7 @@ void sequence::restore(const item_range& items) {
 // The memory of the sequence without the authors' buffers.
 std::size_t sequence::structure_bytes() const {
     return sizeof *this + runs_.heap_bytes() + order_.memory_bytes() + free_.heap_bytes() +
-           by_id_.heap_bytes() + authors_.heap_bytes();
+           by_id_.heap_bytes() + authors_.heap_bytes() + moved_.memory_bytes();
 }
 
 std::uint64_t sequence::state_bytes() const {

@@ -4,6 +4,7 @@
 #include "base/whole_characters.hpp"
 #include "crdt/sequence/counted_order.hpp"
 #include "crdt/sequence/item_id.hpp"
+#include "crdt/sequence/moved_objects.hpp"
 #include "crdt/value.hpp"
 
 #include <algorithm>
@@ -85,7 +86,10 @@ public:
     void for_each_shown(std::uint32_t at, Visit visit) const;
 
     // Whether an item ever named the object of another item. Then readers need list_content.
-    [[nodiscard]] bool has_moved_objects() const { return has_moved_objects_; }
+    [[nodiscard]] bool has_moved_objects() const { return moved_.is_used(); }
+    [[nodiscard]] const moved_objects& moved() const { return moved_; }
+    // The items that name this object and are not erased, in no order. O(log n).
+    [[nodiscard]] std::vector<item_id> items_naming(std::string_view object) const;
 
     // ---- positions
 
@@ -291,6 +295,8 @@ private:
     [[nodiscard]] std::uint32_t run_with_or_behind(reference item) const;
     [[nodiscard]] item_run view(const run_entry& of) const;
     [[nodiscard]] std::string_view text_of(const run_entry& of) const;
+    [[nodiscard]] std::span<const value> values_of(const run_entry& of) const;
+    void forget_moved(const run_entry& gone);
     [[nodiscard]] std::uint64_t content_bytes(const run_entry& of) const;
     [[nodiscard]] std::size_t structure_bytes() const;
     [[nodiscard]] cut cut_at(const run_entry& of, std::uint32_t amount,
@@ -320,11 +326,11 @@ private:
     counted_order order_;              // of runs' numbers
     short_vector<author_entry, 1> authors_;
     short_vector<std::uint32_t, 2> by_id_; // numbers of authors
-    std::uint64_t dead_bytes_ = 0;         // memory for the content of deleted items
-    std::uint64_t live_bytes_ = 0;         // memory for the content of the other items
-    std::uint32_t marks_ = 0;              // how many runs of marks there are, deleted ones too
+    moved_objects moved_;
+    std::uint64_t dead_bytes_ = 0; // memory for the content of deleted items
+    std::uint64_t live_bytes_ = 0; // memory for the content of the other items
+    std::uint32_t marks_ = 0;      // how many runs of marks there are, deleted ones too
     bool has_paired_marks_ = false;
-    bool has_moved_objects_ = false; // kept in memory only, and never unset
     // Lets typing continue without a search. `typed_` is the run that was written last, or `none`. It is set
     // only while the item behind that run is its `before`, and no other run has been added, removed or
     // changed. `typed_at_` is its place in `order_`, and `typed_end_` the visible position of its end.

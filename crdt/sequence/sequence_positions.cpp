@@ -1,3 +1,4 @@
+#include "crdt/sequence/object_name.hpp"
 #include "crdt/sequence/sequence.hpp"
 
 // Conversions between items and the positions that readers see.
@@ -198,6 +199,21 @@ item_id sequence::before_of(item_id item) const {
 const value* sequence::mark_at(item_id item) const {
     const run_entry& here = runs_[run_with(refer(item))];
     return here.kind == item_kind::mark ? &authors_[here.author].values[here.at] : nullptr;
+}
+
+std::vector<item_id> sequence::items_naming(std::string_view object) const {
+    const std::span<const item_id> later = moved_.places_of(object);
+    std::vector<item_id> out(later.begin(), later.end());
+    if (!is_object_name(object)) return out;
+    const item_id first = item_in_object_name(object);
+    const std::uint32_t number =
+        first.clock < next_clock(first.author) ? run_with(refer(first)) : none;
+    if (number == none) return out;
+    const run_entry& run = runs_[number];
+    if (!run.deleted && run.kind == item_kind::element &&
+        values_of(run)[first.clock - run.clock].as_object() == object)
+        out.push_back(first);
+    return out;
 }
 
 void sequence::for_each_mark(

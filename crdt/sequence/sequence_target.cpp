@@ -80,7 +80,8 @@ result<void> erase_shown(sequence_target& to, std::uint64_t at, std::uint64_t co
 } // namespace
 
 list_content sequence_target::content() const {
-    return {items(), [this](std::string_view name) { return has_content(name); }};
+    return {items(), [this](std::string_view name) { return has_content(name); },
+            version_of_objects()};
 }
 
 result<void> insert_in_gap(sequence_target& to, item_run run) {

@@ -28,6 +28,10 @@ public:
 
     // Whether an object of this list holds anything that readers see.
     [[nodiscard]] virtual bool has_content(std::string_view /*object*/) const { return true; }
+    // As list_content takes it.
+    [[nodiscard]] virtual std::optional<objects_version> version_of_objects() const {
+        return std::nullopt;
+    }
     // The elements that readers see, until the next edit. All positions of edits count these.
     [[nodiscard]] list_content content() const;
 

@@ -59,6 +59,10 @@ public:
                shown_object_in(objects_, path_, object, rules_) != nullptr;
     }
 
+    [[nodiscard]] std::optional<objects_version> version_of_objects() const override {
+        return version_of(objects_, rules_);
+    }
+
     [[nodiscard]] kept_objects keep_objects(const std::vector<item_range>& among) const override {
         std::vector<found_object> found = objects_going_with(among);
         if (found.empty()) return nullptr;
@@ -105,14 +109,8 @@ private:
             items_->content_of(part, text, elements);
         std::map<std::string_view, std::int64_t> others; // how many other items name each object
         for (const value& each : elements) {
-            if (auto name = each.as_object()) others[*name] -= items_->has_moved_objects() ? 1 : 0;
-        }
-        if (items_->has_moved_objects() && !others.empty()) {
-            items_->for_each_shown(0, [&](item_id, std::string_view, const value* element) {
-                auto name = element == nullptr ? std::nullopt : element->as_object();
-                if (auto one = others.find(name.value_or("")); one != others.end()) ++one->second;
-                return true;
-            });
+            if (auto name = each.as_object())
+                --others.try_emplace(*name, std::ssize(items_->items_naming(*name))).first->second;
         }
         const auto& children = objects_->as<map_store>().children();
         for (const auto& [name, count] : others) {

@@ -3,11 +3,11 @@
 #include "base/check.hpp"
 #include "base/reserved_key.hpp"
 #include "base/shell_word.hpp"
-#include "crdt/sequence/list_content.hpp"
 #include "replica/state/attachment_table.hpp"
 #include "replica/state/moved_documents.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/state/shown_objects.hpp"
 #include "replica/state/withdrawn_maps.hpp"
 
 #include <fmt/format.h>
@@ -86,23 +86,6 @@ std::optional<dot> merge_losses::removal_of(std::span<const std::string_view> pa
         if (found != all.end()) return found->second;
     }
     return std::nullopt;
-}
-
-// Whether an item of its list names the element. That saves a pass over the list for each moved element.
-bool merge_losses::has_place(const keyspace& state, std::span<const std::string_view> element) {
-    const object* there = state.find(element.first(element.size() - 1), {type_kind::list});
-    if (there == nullptr) return false;
-    const auto& list = there->as<sequence_store>();
-    if (list.items().is_shown(item_in_object_name(element.back()))) return true;
-    if (!list.items().has_moved_objects()) return false;
-    if (std::exchange(moved_in_, list.order()) != list.order()) {
-        moved_.clear();
-        list.items().for_each_shown(0, [&](item_id item, std::string_view, const value* one) {
-            if (is_moved(item, one)) moved_.emplace(one->as_object().value_or(""));
-            return true;
-        });
-    }
-    return moved_.contains(element.back());
 }
 
 // No remove follows the erasure of an element that its writer saw empty.
@@ -217,7 +200,7 @@ void merge_losses::search_object(const search& in, place& path, type_id type, co
         return out;
     };
     if (path.size() > 1 && is_object_name(path.back()) && is_meant() &&
-        !has_place(in.state, path_views(path))) {
+        !is_listed(in.state, path_views(path))) {
         const std::size_t before = in.found.size();
         find_writes(there, type, path, in.is_meant, in.found);
         if (in.found.size() == before) return;

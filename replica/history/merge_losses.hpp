@@ -81,7 +81,6 @@ private:
     void search_object(const search& in, place& path, type_id type, const object& there);
     void search_fragments(const search& in, place& path, const object* old, const object& map,
                           const version_vector& theirs);
-    [[nodiscard]] bool has_place(const keyspace& state, std::span<const std::string_view> element);
     [[nodiscard]] std::optional<dot> removal_of(std::span<const std::string_view> path) const;
     void check_array(std::span<const std::string_view> path, const object* there);
     void check_fragment(const search& in, place& path);
@@ -94,9 +93,6 @@ private:
     std::map<place, cause> touched_; // by the change under way
     // The last removals of nested maps, by a hash of the path. A full generation replaces the older one.
     std::array<std::map<std::size_t, dot>, 2> removals_;
-    // The moved objects of the list that was looked at last, and the digest of its order.
-    std::set<std::string, std::less<>> moved_;
-    std::array<std::uint64_t, 2> moved_in_{};
     std::set<place> fragments_;
     std::vector<loss> unreported_;
     std::size_t left_out_ = 0;

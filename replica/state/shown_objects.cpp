@@ -150,12 +150,18 @@ const child_entry* shown_object_in(const object* objects, std::span<const std::s
     return objects == nullptr ? nullptr : first_shown(objects->as<map_store>(), path, name, rules);
 }
 
+std::optional<objects_version> version_of(const object* objects, const conflict_index* rules) {
+    if (objects == nullptr || (rules != nullptr && rules->may_hide())) return std::nullopt;
+    const auto& all = objects->as<map_store>();
+    return objects_version{all.losses(), static_cast<std::uint32_t>(all.live_children())};
+}
+
 list_content content_of_list(const object* list, const object* objects,
                              std::span<const std::string_view> path, const conflict_index* rules) {
     auto has_content = [&](std::string_view name) {
         return shown_object_in(objects, path, name, rules) != nullptr;
     };
-    return {sequence_items_in(list), std::ref(has_content)};
+    return {sequence_items_in(list), std::ref(has_content), version_of(objects, rules)};
 }
 
 list_content content_of_list(const map_store& around, const object& list,
@@ -175,13 +181,8 @@ bool is_listed(const keyspace& state, std::span<const std::string_view> path) {
     const object* list = state.find(path.first(path.size() - 1), {type_kind::list});
     if (list == nullptr) return false;
     const sequence& items = list->as<sequence_store>().items();
-    bool found = items.is_shown(item_in_object_name(path.back()));
-    if (found) return true;
-    items.for_each_shown(0, [&](item_id, std::string_view, const value* element) {
-        found = element != nullptr && element->as_object() == path.back();
-        return !found;
-    });
-    return found;
+    return items.is_shown(item_in_object_name(path.back())) ||
+           !items.moved().places_of(path.back()).empty();
 }
 
 bool is_in_shown_elements(const state_view& now, std::span<const std::string_view> path) {
@@ -190,15 +191,12 @@ bool is_in_shown_elements(const state_view& now, std::span<const std::string_vie
         if (!is_object_name(name)) continue;
         const sequence& items =
             sequence_items_in(now.objects.find(path.first(depth), {type_kind::list}));
-        bool is_shown = items.is_shown(item_in_object_name(name));
-        if (!is_shown && items.has_moved_objects()) {
-            content_of_list(now, path.first(depth))
-                .for_each(0, [&](item_id, std::string_view, const value* element) {
-                    is_shown = element != nullptr && element->as_object() == name;
-                    return !is_shown;
-                });
-        }
-        if (!is_shown) return false;
+        if (items.is_shown(item_in_object_name(name))) continue;
+        const auto list = path.first(depth);
+        if (items.moved().places_of(name).empty() ||
+            shown_object_in(now.objects.find_record(list, {type_kind::list_objects}), list, name,
+                            &now.conflicts) == nullptr)
+            return false;
     }
     return true;
 }

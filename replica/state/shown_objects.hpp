@@ -67,6 +67,9 @@ find_shown(const state_view& now, std::span<const std::string_view> path, type_i
                                                  std::span<const std::string_view> path,
                                                  std::string_view name,
                                                  const conflict_index* rules);
+// What list_content needs to know of these list_objects. Nothing while a rule may hide content.
+[[nodiscard]] std::optional<objects_version> version_of(const object* objects,
+                                                        const conflict_index* rules);
 // The elements of the list at `path`. Both `list` and its `objects` may be null.
 [[nodiscard]] list_content content_of_list(const object* list, const object* objects,
                                            std::span<const std::string_view> path,

@@ -18,6 +18,7 @@
 #include "crdt/sequence/successor_table.cpp"
 #include "crdt/sequence/edits_again.cpp"
 #include "crdt/sequence/list_content.cpp"
+#include "crdt/sequence/moved_objects.cpp"
 #include "crdt/sequence/list_edits.cpp"
 #include "crdt/sequence/object_name.cpp"
 #include "crdt/sequence/saved_sequence.cpp"
