@@ -200,11 +200,6 @@ void object_changes::show(std::size_t which,
     (*all_)[which].shown = what;
 }
 
-bool subscriber::wants(const object_changes& some) const {
-    return std::any_of(some.begin(), some.end(),
-                       [this](const object_change& o) { return filter.matches(o.key); });
-}
-
 void subscriber::notify(const change_event& what) const {
     auto asked_for = [this](const object_change& o) { return filter.matches(o.key); };
     if (std::all_of(what.objects.begin(), what.objects.end(), asked_for)) return callback(what);

@@ -31,20 +31,44 @@ void touched_keys::for_each(
     }
 }
 
+void followers::add(follower fresh) {
+    follower& added = all_.emplace_back(std::move(fresh));
+    by_prefix_.add(added.prefix, true, &added);
+    if (!added.keys) note_news(added);
+}
+
 void followers::add(subscription_id id, std::string prefix, std::function<void()> wake) {
-    all_.push_back({std::move(prefix), id, std::move(wake), true});
+    add({std::move(prefix), id, std::move(wake)});
+}
+
+void followers::note_news(follower& of) {
+    if (!std::exchange(of.has_news, true)) with_news_.push_back(&of);
+}
+
+void followers::drop(std::list<follower>::iterator gone) {
+    by_prefix_.remove(gone->prefix, true, &*gone);
+    std::erase(with_news_, &*gone);
+    all_.erase(gone);
 }
 
 void followers::remove(subscription_id id) {
-    std::erase_if(all_, [id](const follower& one) { return one.wake && one.id == id; });
+    const auto found =
+        std::ranges::find_if(all_, [id](const follower& one) { return one.wake && one.id == id; });
+    if (found != all_.end()) drop(found);
+}
+
+// Those that stay go to the end, so that each has its turn.
+void followers::drop_left(std::size_t looks_max) {
+    for (std::size_t left = std::min(looks_max, all_.size()); left > 0; --left)
+        all_.front().is_left() ? drop(all_.begin()) : all_.splice(all_.end(), all_, all_.begin());
 }
 
 std::shared_ptr<touched_keys> followers::collect(std::string prefix,
                                                  std::vector<std::string> fields) {
-    std::erase_if(all_, std::mem_fn(&follower::is_left));
+    drop_left(SIZE_MAX);
     auto keys = std::make_shared<touched_keys>();
     keys->add_all();
-    all_.push_back({.prefix = std::move(prefix), .fields = std::move(fields), .keys = keys});
+    add({.prefix = std::move(prefix), .fields = std::move(fields), .keys = keys});
     return keys;
 }
 
@@ -89,15 +113,12 @@ void followers::drop_unused_outlines(instant now) {
 }
 
 void followers::note(std::string_view key, std::string_view field) {
-    for (follower& one : all_) {
-        if (!key.starts_with(one.prefix) || is_reserved(key)) continue;
-        if (!one.keys) {
-            one.has_news = true;
-            continue;
-        }
+    if (is_reserved(key)) return;
+    by_prefix_.for_each(key, [&](follower* one) {
+        if (!one->keys) return note_news(*one);
         auto is_it = [field](const std::string& name) { return same_name(name, field); };
-        one.keys->add(key, field.empty() || std::ranges::any_of(one.fields, is_it));
-    }
+        one->keys->add(key, field.empty() || std::ranges::any_of(one->fields, is_it));
+    });
 }
 
 void followers::note_roll_back(const undo_log& writes) {
@@ -105,24 +126,21 @@ void followers::note_roll_back(const undo_log& writes) {
 }
 
 void followers::note_all() {
-    for (follower& one : all_) {
-        one.has_news = !one.keys;
-        if (one.keys) one.keys->add_all();
-    }
+    for (follower& one : all_) one.keys ? one.keys->add_all() : note_news(one);
 }
-
-bool followers::has_news() const { return std::ranges::any_of(all_, &follower::has_news); }
 
 void followers::tick(step_context& step, bool awaits_state) {
     if (std::exchange(awaited_state_, awaits_state) != awaits_state) note_all();
     watched_.tick();
     if (!outlines_.empty()) drop_unused_outlines(step.now);
-    std::erase_if(all_, std::mem_fn(&follower::is_left));
+    constexpr std::size_t looks_in_a_step = 8;
+    drop_left(looks_in_a_step);
     if (step.now < next_wake_ || !has_news()) return;
     next_wake_ = step.now.after_ms(limits::follower_pause_ms);
-    for (follower& one : all_) {
-        if (std::exchange(one.has_news, false))
-            step.ask(answer{[wake = one.wake](const result<void>&) { wake(); }, {}});
+    std::ranges::sort(with_news_, {}, &follower::id);
+    for (follower* one : std::exchange(with_news_, {})) {
+        one->has_news = false;
+        step.ask(answer{[wake = one->wake](const result<void>&) { wake(); }, {}});
     }
 }
 

@@ -1,11 +1,13 @@
 #pragma once
 #include "replica/state/change.hpp"
+#include "replica/step/key_index.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/step/watched_objects.hpp"
 #include "replica/types/subscription.hpp"
 
 #include <algorithm>
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -63,7 +65,7 @@ public:
     // A reader inside a transaction may have seen the writes that are taken back now.
     void note_roll_back(const undo_log& writes);
     void note_all();
-    [[nodiscard]] bool has_news() const;
+    [[nodiscard]] bool has_news() const { return !with_news_.empty(); }
 
     void tick(step_context& step, bool awaits_state);
     [[nodiscard]] instant due() const {
@@ -92,7 +94,14 @@ private:
 
     void drop_unused_outlines(instant now);
 
-    std::vector<follower> all_;
+    void add(follower fresh);
+    void note_news(follower& of);
+    void drop(std::list<follower>::iterator gone);
+    void drop_left(std::size_t looks_max);
+
+    std::list<follower> all_;
+    key_index<follower*> by_prefix_;
+    std::vector<follower*> with_news_;
     watched_objects watched_;
     std::vector<shared_outline> outlines_; // the oldest first
     instant next_drop_ = instant::never();

@@ -27,6 +27,7 @@ result<subscription_id> subscribers::add(subscription_filter filter, change_call
     auto who =
         std::make_shared<const subscriber>(subscriber{std::move(filter), std::move(callback)});
     of_changes_[*fresh] = who;
+    by_key_.add(who->filter.key_or_prefix, who->filter.prefix, *fresh);
     if (first == start_with::state) beginnings_.push_back({std::move(who), {}});
     return fresh;
 }
@@ -56,6 +57,7 @@ void subscribers::remove(subscription_id id) {
     if (who != of_changes_.end()) {
         std::erase_if(beginnings_,
                       [&](const beginning& one) { return one.callback == who->second; });
+        by_key_.remove(who->second->filter.key_or_prefix, who->second->filter.prefix, id);
         of_changes_.erase(who);
     }
     of_conflicts_.erase(id);
@@ -64,16 +66,23 @@ void subscribers::remove(subscription_id id) {
 void subscribers::notify(step_context& step, const change_event& what) {
     if (late_ || waiting_bytes_ > waiting_most_) return note_late_keys(step, what.objects);
     step.unnotified_bytes += what.objects.memory_bytes();
-    bool wanted = false;
-    for (const auto& [id, who] : of_changes_) {
-        if (!who->wants(what.objects)) continue;
-        weft::notify one{who, what};
+    wanting_.clear();
+    std::string_view last_key;
+    for (const object_change& one : what.objects) {
+        if (wanting_.size() == of_changes_.size()) break;
+        if (std::exchange(last_key, one.key) == one.key || is_reserved(one.key)) continue;
+        by_key_.for_each(one.key, [this](subscription_id id) {
+            const auto at = std::ranges::lower_bound(wanting_, id);
+            if (at == wanting_.end() || *at != id) wanting_.insert(at, id);
+        });
+    }
+    for (const subscription_id id : wanting_) {
+        weft::notify one{of_changes_.at(id), what};
         one.what.state_follows = !changed_states_.empty();
         one.what.rules_version = rules_version_;
         step.ask(std::move(one));
-        wanted = true;
     }
-    if (wanted) events_without_now_.push_back(what.objects);
+    if (!wanting_.empty()) events_without_now_.push_back(what.objects);
 }
 
 void subscribers::read_now(const state_view& state) {
@@ -198,9 +207,8 @@ void subscribers::note_late_keys(step_context& step, const object_changes& objec
             "Subscribers are notified later which keys changed meanwhile");
     }
     for (const object_change& o : objects) {
-        bool wanted = std::any_of(of_changes_.begin(), of_changes_.end(), [&](const auto& one) {
-            return one.second->filter.matches(o.key);
-        });
+        bool wanted = false;
+        by_key_.for_each(o.key, [&](subscription_id) { wanted = !is_reserved(o.key); });
         if (wanted && late_keys_.insert(o.key).second) late_key_bytes_ += o.key.size() + key_bytes;
     }
 }

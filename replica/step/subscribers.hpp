@@ -2,6 +2,7 @@
 #include "replica/state/change_codec.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/step/followers.hpp"
+#include "replica/step/key_index.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/step/subscription_table.hpp"
 #include "replica/types/subscription.hpp"
@@ -93,6 +94,8 @@ private:
 
     std::map<subscription_id, std::shared_ptr<const subscriber>> of_changes_;
     std::map<subscription_id, std::shared_ptr<const conflict_callback>> of_conflicts_;
+    key_index<subscription_id> by_key_;    // of `of_changes_`
+    std::vector<subscription_id> wanting_; // during `notify`
     followers following_;
     std::uint64_t next_id_ = first_subscription::of_changes;
     std::vector<object_changes> events_without_now_; // events that are told with this step

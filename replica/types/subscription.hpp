@@ -137,8 +137,6 @@ struct subscriber {
     subscription_filter filter;
     change_callback callback;
 
-    // Whether the filter matches any of them.
-    [[nodiscard]] bool wants(const object_changes& some) const;
     // Calls back with the operations that the filter matches. Usually all match, and then no copy is made.
     void notify(const change_event& what) const;
 };

@@ -134,9 +134,9 @@ BUGS = [
     ("rollback_leaves_the_digest", "replica/state/keyspace.cpp",
      "    weight_.add(weighed());", "    if (!PLANTED) weight_.add(weighed());"),
     ("subscribers_hear_it_twice", "replica/step/subscribers.cpp",
-     "        step.ask(std::move(one));\n        wanted = true;",
-     "        if (PLANTED && !what.local) step.ask(weft::notify{who, what});\n"
-     "        step.ask(std::move(one));\n        wanted = true;"),
+     "        step.ask(std::move(one));",
+     "        if (PLANTED && !what.local) step.ask(weft::notify{one});\n"
+     "        step.ask(std::move(one));"),
 
     # Snapshots, state transfer, retention.
     ("snapshot_before_the_log", "replica/history/snapshots.cpp",
