@@ -54,9 +54,9 @@ void step_pacer::step_after_gathering() {
 // system calls and wake-ups, here and at the peers. The wait grows with the bytes written per microsecond
 // since that step. So a lone change waits only right after many others. With sync policy `commit` there is no
 // wait, because changes gather during the previous sync. After prefer_throughput the loop waits under that
-// policy, too, and each wake-up counts as bytes_per_wake bytes.
+// policy, too. Each further wake-up counts as bytes_per_wake bytes.
 std::int64_t step_pacer::gather_us() const {
-    if (sync_ == sync_policy::commit && !prefers_throughput_) return 0;
+    if (!gathers()) return 0;
     std::int64_t since_us = (time_.now().ns - gathered_.ns) / 1'000;
     std::int64_t weight = static_cast<std::int64_t>(writers_.unlogged_bytes()) +
                           std::max<std::int64_t>(wakes_ - 1, 0) * bytes_per_wake;

@@ -27,7 +27,7 @@ public:
     void prefer_throughput() { prefers_throughput_ = true; }
     // From any thread: a step is needed soon. If this returns true, post a call of `on_wake` to the loop.
     [[nodiscard]] bool request_step() {
-        if (prefers_throughput_) wakes_.fetch_add(1, std::memory_order_relaxed);
+        if (gathers()) wakes_.fetch_add(1, std::memory_order_relaxed);
         return !wake_posted_ && !wake_posted_.exchange(true); // reading alone costs less
     }
     [[nodiscard]] bool is_step_requested() const { return wake_posted_; } // from any thread
@@ -46,6 +46,9 @@ public:
     }
 
 private:
+    [[nodiscard]] bool gathers() const {
+        return sync_ != sync_policy::commit || prefers_throughput_;
+    }
     void on_deadline();
     void step_after_gathering();
     [[nodiscard]] std::int64_t gather_us() const;
@@ -56,7 +59,7 @@ private:
     sync_policy sync_;
 
     std::atomic<bool> prefers_throughput_{false};
-    std::atomic<std::int64_t> wakes_{0}; // since `stepped_`; counted only if `prefers_throughput_`
+    std::atomic<std::int64_t> wakes_{0}; // since `stepped_`; counted only if it `gathers`
     std::atomic<bool> wake_posted_{false};
 
     std::unique_ptr<timer> at_deadline_;
