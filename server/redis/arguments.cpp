@@ -77,8 +77,10 @@ bool matches_one(std::string_view pattern, std::size_t& at, char c) {
 
 } // namespace
 
+bool is_plain_text(std::string_view raw) { return is_utf8(raw) && !raw.contains(escape_sign); }
+
 std::string_view escaped(std::string_view raw, std::string& store) {
-    if (is_utf8(raw) && raw.find(escape_sign) == raw.npos) return raw;
+    if (is_plain_text(raw)) return raw;
     store.clear();
     append_escaped(store, raw);
     return store;

@@ -13,6 +13,8 @@ namespace weft {
 // Names in weft are UTF-8. Each byte that is not valid UTF-8 becomes U+007F and two hexadecimal digits; so
 // does U+007F itself. The result lies in `raw`, or in `store`.
 [[nodiscard]] std::string_view escaped(std::string_view raw, std::string& store);
+// Whether `escaped` leaves it as it is.
+[[nodiscard]] bool is_plain_text(std::string_view raw);
 // The same for a key, field or channel. weft has no empty names, so the empty one becomes U+007F alone. If
 // the name begins like weft's own keys, its first byte is escaped, too.
 [[nodiscard]] std::string_view escaped_name(std::string_view raw, std::string& store);

@@ -172,11 +172,6 @@ void add_fraction(redis_call& c) {
 
 // ---- parts
 
-bool is_plain_text(std::string_view bytes) {
-    std::string store;
-    return escaped(bytes, store).size() == bytes.size();
-}
-
 // A register is written whole, and a text takes only the new bytes. Two members that turned one string into a
 // text would have it twice, so only the one writer of an area does that.
 bool becomes_text(redis_database& in, std::string_view key, std::string_view bytes) {
