@@ -19,6 +19,19 @@ error came_as_state() {
 
 } // namespace
 
+// An empty `next` follows the last chunk. A key may go on in the next chunk.
+result<void> local_past::built::take_chunk(bytes next) {
+    const bytes taken = std::exchange(chunk, std::move(next));
+    const std::string_view first = first_key_in_chunk(taken);
+    const std::string_view last = first_key_in_chunk(chunk);
+    const auto behind = prefixes.lower_bound(first);
+    bool is_wanted =
+        first.empty() || (behind != prefixes.end() && (last.empty() || *behind <= last));
+    for (std::size_t size = 0; !is_wanted && size < first.size(); ++size)
+        is_wanted = prefixes.contains(first.substr(0, size));
+    return is_wanted ? read_image_chunk(taken, load) : result<void>();
+}
+
 void local_past::build(callback done) {
     done_ = std::move(done);
     auto engine = engine_.lock();
@@ -88,13 +101,14 @@ void local_past::read_state() {
         for (const auto& one : chunks) {
             auto raw = decompress(one.packed, one.stored, one.raw_bytes);
             if (!raw) return fail(raw.error());
-            if (auto read = read_image_chunk(*raw, into.load); !read) return read;
+            if (auto read = into.take_chunk(std::move(*raw)); !read) return read;
         }
         return {};
     };
     on_worker(std::move(load), [this] {
         if (source_) return read_state();
         auto begin = [wanted = wanted_, pages = pages_](built& what) -> result<void> {
+            if (auto read = what.take_chunk({}); !read) return read;
             what.state = std::make_shared<past>(std::move(what.start), wanted, pages);
             return {};
         };

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 
 namespace weft {
 
@@ -14,10 +15,13 @@ namespace weft {
 class local_past : public std::enable_shared_from_this<local_past> {
 public:
     // Unless `is_exact`, the vector stands for a time, and may lack older changes that came later in a state.
+    // Each wanted key begins with one of the `prefixes`.
     local_past(const std::shared_ptr<engine_port>& from, worker& work, version_vector upto,
-               bool is_exact, key_filter wanted)
+               bool is_exact, key_filter wanted, std::set<std::string, std::less<>> prefixes)
         : engine_(from), worker_(work), upto_(std::move(upto)), is_exact_(is_exact),
-          wanted_(std::move(wanted)) {}
+          wanted_(std::move(wanted)) {
+        built_->prefixes = std::move(prefixes);
+    }
 
     using callback = std::function<void(result<std::shared_ptr<past>>)>;
     // `done` is called once, unless this or the replica goes before. not_found: they do not reach back so
@@ -30,6 +34,10 @@ private:
         std::function<result<void>(image_part&&)> load; // into `start`
         std::shared_ptr<past> state;
         std::optional<error> failed;
+        std::set<std::string, std::less<>> prefixes;
+        bytes chunk; // the newest one. The next one tells which keys it may have
+
+        [[nodiscard]] result<void> take_chunk(bytes next);
     };
 
     result<void> choose_start(engine_port& engine);

@@ -166,7 +166,7 @@ private:
             (this->*take)((*built)->take_image().objects);
         };
         past_ = std::make_shared<local_past>(engine_.lock(), *worker_, upto, to_.marks.empty(),
-                                             with_rules());
+                                             with_rules(), prefixes_to_read(request_, to_.change));
         past_->build(found);
     }
 

@@ -47,6 +47,19 @@ result<void> check_named_changes(const revert_request& r, const locked_state& lo
     return {};
 }
 
+std::set<std::string, std::less<>>
+prefixes_to_read(const revert_request& r, const std::shared_ptr<const named_change>& change) {
+    std::set<std::string, std::less<>> out{std::string(rules_key)};
+    if (!r.change.empty() && change) {
+        out.insert(change->keys.begin(), change->keys.end());
+        return out;
+    }
+    if (r.all) out.emplace();
+    out.insert(r.keys.begin(), r.keys.end());
+    out.insert(r.prefixes.begin(), r.prefixes.end());
+    return out;
+}
+
 key_filter keys_to_revert(const revert_request& r,
                           const std::shared_ptr<const named_change>& change) {
     using names = std::set<std::string, std::less<>>;

@@ -426,6 +426,14 @@ result<void> read_image_chunk(byte_view chunk,
     return {};
 }
 
+std::string_view first_key_in_chunk(byte_view chunk) {
+    if (chunk.empty()) return {};
+    byte_reader in(chunk);
+    (void)decode_part_type(chunk, in);
+    (void)decode_path_lead(in, 0);
+    return decode_path_name(in, 0);
+}
+
 result<void> check_seen(const version_vector& seen, const image_part& part) {
     bool unseen = false;
     part.fragment.for_each_dot([&](dot d) { unseen = unseen || !seen.covers(d); });

@@ -150,6 +150,9 @@ struct image_part {
 [[nodiscard]] result<void> read_image_chunk(byte_view chunk,
                                             const std::function<result<void>(image_part&&)>& part);
 
+// The key of a chunk's first part; empty if the chunk is malformed.
+[[nodiscard]] std::string_view first_key_in_chunk(byte_view chunk);
+
 // Loads the parts of `wanted` keys, and packs the finished keys that do not fit the budget. It must get all
 // parts of each chunk. If a chunk breaks off, neither the loader nor the state may be used again.
 [[nodiscard]] std::function<result<void>(image_part&&)> part_loader(keyspace& into, paging pages,
