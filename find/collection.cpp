@@ -13,7 +13,7 @@ namespace weft {
 namespace {
 
 void visit_rows(const frozen_state& state, const shown_rows& rows, const object_visitor& visit) {
-    for (const shown_row& row : rows) visit(state.find_map(row.place.key.name()).value());
+    for (const shown_row& row : rows.rows()) visit(state.find_map(row.place.key.name()).value());
 }
 
 std::vector<std::string> fields_read_by(const object_query& asked) {

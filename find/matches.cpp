@@ -227,6 +227,7 @@ void matches::read_again(const frozen_state& state, std::string_view key) {
     bool was_shown = shows(key);
     const child_ref name{key, of_map};
     if (const value* rank = std::as_const(ranks_).find(name)) {
+        if (was_shown) left_.push_back({*rank, child_key(name)});
         order_.erase(rank_probe{*rank, key});
         ranks_.erase(name);
     }
@@ -261,32 +262,56 @@ result<page_end> matches::end_of_page(const frozen_state& state) {
                         (behind(last) != order_.end() || read_on(state, last) != order_.end())};
 }
 
+// False if it has to go through all rows.
+bool matches::show_only_stale(const frozen_state& state) {
+    if (all_stale_ || horizon_ || order_.size() > asked_.count || shown_->size() >= asked_.count ||
+        !unreadable_.empty())
+        return false;
+    shown_rows rows = *shown_;
+    for (const ranked_key& place : left_) rows.erase(place);
+    for (const std::string& key : stale_) {
+        const value* rank = std::as_const(ranks_).find(child_ref{key, of_map});
+        if (rank == nullptr) continue;
+        if (asked_.check && asked_.check(state.find_map(key).value())) return false;
+        rows.insert({{*rank, child_key({key, of_map})}, content_digest(state, key)});
+    }
+    shown_ = std::make_shared<const shown_rows>(std::move(rows));
+    return true;
+}
+
 void matches::show(const frozen_state& state) {
     if (stale_.empty() && !all_stale_) return;
     std::ranges::sort(stale_);
+    stale_.erase(std::ranges::unique(stale_).begin(), stale_.end());
+    if (!show_only_stale(state)) show_all(state);
+    stale_.clear();
+    left_.clear();
+    all_stale_ = false;
+}
+
+void matches::show_all(const frozen_state& state) {
     unreadable_.clear();
     shown_rows rows;
-    auto old = shown_->begin();
+    auto before = shown_->rows();
+    auto old = before.begin();
     for (auto at = order_.begin(); rows.size() < asked_.count; ++at) {
         if (at == order_.end())
             at = read_on(state, order_.empty() ? std::nullopt : std::optional(order_.last()->key));
         if (at == order_.end()) break;
         std::string_view key = at->key.key.name();
-        while (old != shown_->end() && rank_less()(old->place, at->key)) ++old;
-        bool stays = !all_stale_ && old != shown_->end() && old->place.key.name() == key &&
+        while (old != before.end() && rank_less()(old->place, at->key)) ++old;
+        bool stays = !all_stale_ && old != before.end() && old->place.key.name() == key &&
                      !std::ranges::binary_search(stale_, key, std::less<>());
         if (auto failure =
                 stays || !asked_.check ? std::nullopt : asked_.check(state.find_map(key).value())) {
             unreadable_.push_back(std::move(*failure));
             continue;
         }
-        shown_row& row =
-            rows.emplace_back(shown_row{at->key, stays ? old->content : state_digest()});
-        if (!stays && is_live_) row.content = content_digest(state, key);
+        rows.push_back({at->key, stays      ? old->content
+                                 : is_live_ ? content_digest(state, key)
+                                            : state_digest()});
     }
     shown_ = std::make_shared<const shown_rows>(std::move(rows));
-    stale_.clear();
-    all_stale_ = false;
 }
 
 } // namespace weft

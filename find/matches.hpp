@@ -36,7 +36,8 @@ public:
     // Forgets all, and reads as much of the collection as the result needs.
     void read_all(const frozen_state& state);
     void read_again(const frozen_state& state, std::string_view key);
-    // Updates `shown` after the reads of one state. Costs O(shown rows) if a read has met one of them.
+    // Updates `shown` after the reads of one state. With a limit, or with unreadable objects, that costs
+    // O(shown rows) if a read has met one of them.
     void show(const frozen_state& state);
 
     // Each change makes a new list, so a holder can tell by the pointer whether its list is the newest.
@@ -64,6 +65,8 @@ private:
     void read_by_scan(const frozen_state& state, std::size_t wanted, std::string_view known);
     [[nodiscard]] ranked_keys::const_iterator read_on(const frozen_state& state,
                                                       const std::optional<ranked_key>& last);
+    [[nodiscard]] bool show_only_stale(const frozen_state& state);
+    void show_all(const frozen_state& state);
     void keep_at_most(std::size_t count);
     [[nodiscard]] bool is_in_view(const rank_probe& place) const;
 
@@ -77,6 +80,7 @@ private:
     ordered_map<child_key, value, child_less> ranks_;
     std::shared_ptr<const shown_rows> shown_ = std::make_shared<const shown_rows>();
     std::vector<std::string> stale_; // keys that were read again, and are or were in view
+    std::vector<ranked_key> left_;   // the places that they had in view
     std::vector<unreadable_object> unreadable_;
     bool all_stale_ = false;
 };

@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_SUITE(live_results)
 BOOST_AUTO_TEST_CASE(differences_turn_any_list_into_any_other) {
     random_generator random(7);
     auto some_rows = [&] {
-        shown_rows out;
+        std::vector<shown_row> out;
         for (char key = 'a'; key < 'k'; ++key) {
             if (random.chance(0.3)) continue;
             std::uint64_t rank = random.below(3);
@@ -90,11 +90,16 @@ BOOST_AUTO_TEST_CASE(differences_turn_any_list_into_any_other) {
         std::ranges::sort(out, rank_less(), &shown_row::place);
         return out;
     };
+    auto paged = [](const std::vector<shown_row>& all) {
+        shown_rows out;
+        for (const shown_row& one : all) out.insert(one);
+        return out;
+    };
     for (int round = 0; round < 500; ++round) {
-        shown_rows list = some_rows();
-        shown_rows wanted = some_rows();
+        std::vector<shown_row> list = some_rows();
+        const std::vector<shown_row> wanted = some_rows();
         std::set<std::string> named;
-        for (const live_change& one : differences(list, wanted)) {
+        for (const live_change& one : differences(paged(list), paged(wanted))) {
             BOOST_REQUIRE(named.insert(one.key).second);
             BOOST_REQUIRE((one.what == live_change::kind::moved) == (one.from != one.at));
             if (one.what != live_change::kind::inserted) {
@@ -110,7 +115,30 @@ BOOST_AUTO_TEST_CASE(differences_turn_any_list_into_any_other) {
         BOOST_REQUIRE(std::ranges::equal(list, wanted, [](const auto& a, const auto& b) {
             return a.place.key == b.place.key && a.content == b.content;
         }));
-        BOOST_REQUIRE(differences(wanted, wanted).empty());
+        BOOST_REQUIRE(differences(paged(wanted), paged(wanted)).empty());
+    }
+}
+
+BOOST_AUTO_TEST_CASE(positions_count_the_pages_that_two_lists_share) {
+    random_generator random(8);
+    auto row = [](std::uint64_t rank) {
+        const std::string key = std::to_string(rank);
+        return shown_row{{value(static_cast<std::int64_t>(rank)), child_key({key, {}})}, {}};
+    };
+    shown_rows rows;
+    std::set<std::uint64_t> model;
+    for (int round = 0; round < 6'000; ++round) {
+        const shown_rows before = rows;
+        const std::uint64_t rank =
+            round < 3'000 ? random.below(2'000) : std::uint64_t(round) % 2'000;
+        const bool goes = model.erase(rank) > 0;
+        goes ? rows.erase(row(rank).place) : rows.insert(row(rank));
+        const auto position = std::distance(model.begin(), model.lower_bound(rank));
+        if (!goes) model.insert(rank);
+        const std::vector<live_change> all = differences(before, rows);
+        BOOST_REQUIRE(all.size() == 1U && rows.size() == model.size());
+        BOOST_REQUIRE((all[0].what == live_change::kind::removed) == goes);
+        BOOST_REQUIRE(std::cmp_equal(all[0].at, position));
     }
 }
 
