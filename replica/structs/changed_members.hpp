@@ -92,6 +92,57 @@ template <class T>
     }
 }
 
+// Copies the entries of a dictionary that `other` lacks, or has otherwise. False as in copy_stored.
+template <class T>
+[[nodiscard]] bool copy_differing(const T& from, const T& other, T& to) {
+    auto beside = other.begin(); // mostly both have the same keys in the same order
+    for (const auto& [key, one] : from) {
+        if (beside == other.end() || !struct_codec::is_stored_alike(beside->first, key))
+            beside = other.find(key);
+        const bool is_there = beside != other.end();
+        if ((!is_there || !struct_codec::is_stored_alike(one, beside->second)) &&
+            !struct_codec::copy_stored(one, to[key]))
+            return false;
+        if (is_there) ++beside;
+    }
+    return true;
+}
+
+// Describes two versions of a member. Of a long dictionary or list it describes only what differs, if it can.
+template <class Line, class T>
+void describe_change(const store_access& all, const object_path& map, const Line& line,
+                     former_fields former, const T& was, const T& is, member_tree& before,
+                     member_tree& after) {
+    auto describe = [&](const T& old, const T& fresh) {
+        struct_codec::describe_line(line, former, old, before = {});
+        struct_codec::describe_line(line, former, fresh, after = {});
+    };
+    if constexpr (!value_member<T> && dictionary_member<T>) {
+        T old;
+        T fresh;
+        if (!line.is_whole && former.empty() && struct_codec::copy_differing(was, is, old) &&
+            struct_codec::copy_differing(is, was, fresh))
+            return describe(old, fresh);
+    } else if constexpr (!value_member<T> && list_member<T>) {
+        if constexpr (has_fields<typename T::value_type>) {
+            auto alike = [](const auto& a, const auto& b) {
+                return struct_codec::is_stored_alike(a, b);
+            };
+            const auto [old, fresh] = std::ranges::mismatch(was, is, alike);
+            if (was.size() == is.size() && old != was.end() &&
+                std::equal(old + 1, was.end(), fresh + 1, alike)) {
+                describe(T(), T());
+                before.parts.push_back(struct_codec::tree_of(*old));
+                after.parts.push_back(struct_codec::tree_of(*fresh));
+                if (narrow_to_element(all, map, was.size(),
+                                      static_cast<std::size_t>(old - was.begin()), before, after))
+                    return;
+            }
+        }
+    }
+    describe(was, is);
+}
+
 // The members of a struct before an update.
 template <class Struct>
 class changed_members {
@@ -107,7 +158,8 @@ public:
     }
 
     // Two records for write_members, before and after. They lack the members that have stayed the same.
-    [[nodiscard]] std::pair<member_tree, member_tree> compare(const Struct& now) && {
+    [[nodiscard]] std::pair<member_tree, member_tree>
+    compare(const store_access& all, const object_path& map, const Struct& now) && {
         std::pair<member_tree, member_tree> out;
         out.first.what = out.second.what = member_tree::form::record;
         each_line([&](const auto& line, former_fields former, auto& kept) {
@@ -115,8 +167,9 @@ public:
                 out.first.parts.push_back(std::move(*kept.tree));
             } else if constexpr (std::remove_cvref_t<decltype(kept)>::has_copy) {
                 if (struct_codec::is_stored_alike(kept.copy, now.*line.member)) return;
-                struct_codec::describe_line(line, former, kept.copy,
-                                            out.first.parts.emplace_back());
+                return struct_codec::describe_change(
+                    all, map, line, former, kept.copy, now.*line.member,
+                    out.first.parts.emplace_back(), out.second.parts.emplace_back());
             }
             struct_codec::describe_line(line, former, now.*line.member,
                                         out.second.parts.emplace_back());

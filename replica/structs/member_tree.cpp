@@ -235,6 +235,12 @@ private:
             return after.defaults != nullptr && !after.is_whole ? withdraw(after)
                                                                 : write_absent(after);
         }
+        if (after.is_one_element) {
+            return write_element(
+                path_.child(after.name),
+                {.before = &before->parts.front(), .object = after.parts.front().name},
+                after.parts.front(), true);
+        }
         if (after.is_whole) return write_whole(before, after);
         if (is_list_of_values(after)) return write_packed(before, after);
         stored_member now = look_at(after);

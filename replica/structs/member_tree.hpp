@@ -41,6 +41,8 @@ struct member_tree {
     // Of a value in a struct: a stored value, after the member has held it. Null if that changes nothing.
     value (*reread)(const value&) = nullptr;
     bool is_whole = false; // as in field_of
+    // Of a list in both versions: its one part is the edited element, with the name of its object.
+    bool is_one_element = false;
     // An array of attachments. A new field for it is a list; a stored array stays one.
     bool has_attachments = false;
     // Of an element: the caller's number for it, which tells it from others as a key does. 0 for none.
@@ -67,6 +69,12 @@ struct member_tree {
 [[nodiscard]] result<void> write_members(store_access& all, const object_path& path,
                                          const member_tree* before, const member_tree& after,
                                          bool is_current = false);
+
+// If a list of `size` elements differs only in the one at `position`, which is the one part of these two
+// trees: makes them stand for that edit. False if the whole lists have to be compared.
+[[nodiscard]] bool narrow_to_element(const store_access& all, const object_path& map,
+                                     std::size_t size, std::size_t position, member_tree& before,
+                                     member_tree& after);
 
 // The error for a change of a part of the JSON value at `path`.
 [[nodiscard]] error json_value_refusal(std::span<const std::string_view> path);

@@ -251,6 +251,17 @@ bool is_same_content(const member_tree& one, const member_tree& other) {
     return std::ranges::equal(one.parts, other.parts, is_same_content);
 }
 
+bool is_surely_same_element(const member_tree& element, const member_tree& edited) {
+    const std::string key = element_keys({element}, {}).front();
+    if (key != element_keys({edited}, {}).front() || likeness(element, edited) == 0) return false;
+    const row_values wanted = values_of_row(edited);
+    return !key.empty() || std::ranges::all_of(values_of_row(element), [&](const auto& one) {
+        const auto same = wanted.find(one.first);
+        return !one.second->content.as_text() || same == wanted.end() ||
+               same->second->content == one.second->content;
+    });
+}
+
 std::vector<std::optional<element_origin>> match_elements(const std::vector<member_tree>& before,
                                                           const std::vector<member_tree>& after,
                                                           std::vector<std::size_t>* renamed) {

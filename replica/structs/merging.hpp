@@ -22,6 +22,9 @@ struct element_origin {
 match_elements(const std::vector<member_tree>& before, const std::vector<member_tree>& after,
                std::vector<std::size_t>* renamed = nullptr);
 
+// Whether match_elements takes `edited` for `element` if the rest of the list stays, whatever that holds.
+[[nodiscard]] bool is_surely_same_element(const member_tree& element, const member_tree& edited);
+
 // `base` with the edits of both sides; an edit that both have made counts once. Nothing if they have changed
 // the same words in different ways.
 [[nodiscard]] std::optional<std::string> merge_texts(std::string_view base, std::string_view ours,

@@ -68,7 +68,7 @@ template <class Struct, class Change>
                                          Struct& content) {
     changed_members<Struct> members(content);
     if (auto changed = struct_codec::call_change(change, content); !changed) return changed;
-    const auto [before, after] = std::move(members).compare(content);
+    const auto [before, after] = std::move(members).compare(all, path, content);
     return write_members(all, path, &before, after, true);
 }
 

@@ -174,13 +174,17 @@ BOOST_AUTO_TEST_CASE(an_update_writes_what_whole_trees_write) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(only_changed_members_are_described_unless_they_cannot_be_copied) {
+BOOST_FIXTURE_TEST_CASE(only_changed_members_are_described_unless_they_cannot_be_copied,
+                        lone_member) {
     machine one;
     one.parts.resize(2);
     struct_codec::changed_members<machine> members(one);
     one.millis = 1;
     std::string names;
-    const member_tree after = std::move(members).compare(one).second;
+    member_tree after;
+    a->read([&](const state_view& now) {
+         after = std::move(members).compare(view_access(now), {}, one).second;
+     }).value();
     for (const member_tree& described : after.parts) names += described.name + ' ';
     BOOST_TEST(names == "millis state price ");
 }

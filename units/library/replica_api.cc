@@ -45,6 +45,7 @@
 #include "replica/structs/plain_content.cpp"
 #include "replica/structs/stored_part.cpp"
 #include "replica/structs/merging.cpp"
+#include "replica/structs/one_element.cpp"
 #include "replica/structs/packed_members.cpp"
 #include "replica/structs/record_shape.cpp"
 #include "replica/structs/stored_content.cpp"
