@@ -8,7 +8,7 @@ namespace {
 
 void for_each_name(const state_view& now, const map_store& in,
                    std::span<const std::string_view> path, std::string_view prefix,
-                   const member_visitor& visit) {
+                   const member_visitor& visit, std::size_t count_max) {
     std::optional<std::string_view> last;
     for (auto at = in.children().lower_bound(child_ref{prefix, before_all_types});
          at != in.children().end() && at->key.name().starts_with(prefix); ++at) {
@@ -16,6 +16,7 @@ void for_each_name(const state_view& now, const map_store& in,
         if (name == last) continue;
         if (!is_shown(*at, path, is_member_name(name) ? nullptr : &now.conflicts)) continue;
         last = name;
+        if (count_max-- == 0) return;
         visit(value::lent(value_kind::text, as_bytes(member_in(name))));
     }
 }
@@ -63,17 +64,24 @@ void for_each_key(const state_view& now, std::string_view prefix, const member_v
     });
 }
 
-void for_each_member(const found_object& of, std::string_view prefix, const member_visitor& visit) {
+void for_each_member(const found_object& of, std::string_view prefix, const member_visitor& visit,
+                     std::size_t count_max) {
     if (const auto* map = std::get_if<map_store>(&of.there.data())) {
         for_each_name(of.now, *map, of.path,
                       of.type.kind == type_kind::sorted_set ? member_name(prefix)
                                                             : std::string(prefix),
-                      visit);
+                      visit, count_max);
     } else if (of.type.kind == type_kind::remove_wins_set) {
-        for (const auto& one : of.there.as<remove_wins_elements>().marks())
-            if (all_enabled(one.value)) visit(one.key);
+        for (const auto& one : of.there.as<remove_wins_elements>().marks()) {
+            if (!all_enabled(one.value)) continue;
+            if (count_max-- == 0) return;
+            visit(one.key);
+        }
     } else if (is_set(of.type.kind)) {
-        for (const auto& one : of.there.as<add_wins_store<value>>()) visit(one.key);
+        for (const auto& one : of.there.as<add_wins_store<value>>()) {
+            if (count_max-- == 0) return;
+            visit(one.key);
+        }
     } else {
         of.refuse("map or set");
     }

@@ -38,6 +38,7 @@ using member_visitor = std::function<void(const value&)>;
 // The keys that begin with `prefix`.
 void for_each_key(const state_view& now, std::string_view prefix, const member_visitor& visit);
 // The same for the fields of a map and the members of a sorted set; or all elements of a set.
-void for_each_member(const found_object& of, std::string_view prefix, const member_visitor& visit);
+void for_each_member(const found_object& of, std::string_view prefix, const member_visitor& visit,
+                     std::size_t count_max = SIZE_MAX);
 
 } // namespace weft::c

@@ -9,6 +9,8 @@
 #include "json/values.hpp"
 #include "replica/state/shown_objects.hpp"
 
+#include <mutex>
+
 namespace weft::c {
 namespace {
 
@@ -81,6 +83,49 @@ void visit_known(const untyped_handle& at,
     if (visit_object(at, visitor) == finding::not_here_yet)
         refuse_early("nothing under " + at.place());
 }
+
+weft_value texts_of(value_tree& tree, const std::vector<std::string>& all) {
+    return tree.array(all, [&](const std::string& one) { return tree.text(one); });
+}
+
+weft_value element_of_list(value_tree& tree, const found_object& list, const value& element) {
+    const auto name = element.as_object();
+    if (!name) return tree.scalar(element);
+    std::vector<std::string_view> path(list.path.begin(), list.path.end());
+    const listed_object inner = object_in_list(list.around, path, *name, list.now.conflicts);
+    const boost::json::value shown =
+        json_of_element(list.around, element, path, list.now.conflicts);
+    path.push_back(*name);
+    return typed(tree, shown, inner, path, list.now.conflicts);
+}
+
+weft_value range_of_list(value_tree& tree, const found_object& list, std::int64_t first,
+                         std::int64_t end) {
+    const list_content all = content_of_list(list.now, list.path);
+    const std::int64_t size = all.size();
+    for (std::int64_t* one : {&first, &end})
+        *one = std::clamp<std::int64_t>(*one + (*one < 0 ? size : 0), 0, size);
+    std::vector<value> elements;
+    if (first < end) {
+        all.for_each(static_cast<std::uint32_t>(first),
+                     [&](item_id, std::string_view character, const value* one) {
+                         elements.push_back(one == nullptr ? value(character) : *one);
+                         return ++first < end;
+                     });
+    }
+    return tree.array(elements, [&](const value& one) { return element_of_list(tree, list, one); });
+}
+
+struct listing_handle final : owned {
+    static constexpr const char* noun = "listing";
+    listing_handle(frozen_state of, std::string keys)
+        : state(std::move(of)), prefix(std::move(keys)) {}
+
+    const frozen_state state;
+    const std::string prefix;
+    std::mutex mutex; // for the next
+    std::string last;
+};
 
 // One read of an area: in this thread's transaction, or alone.
 class reading {
@@ -212,9 +257,69 @@ extern "C" weft_code weft_keys(weft_replica* replica, weft_names path, const cha
                 for_each_member(one, prefix, take);
             });
         }
+        *out = hand_out_value([&](value_tree& tree) { return texts_of(tree, names); });
+    });
+}
+
+extern "C" weft_code weft_range(weft_replica* replica, weft_names path, int64_t first, int64_t end,
+                                const weft_value** out) {
+    return guarded([&] {
+        given(out, "out");
+        reading read(replica, path);
         *out = hand_out_value([&](value_tree& tree) {
-            return tree.array(names, [&](const std::string& name) { return tree.text(name); });
+            std::optional<weft_value> of_list;
+            std::vector<weft_value> members;
+            std::int64_t at = 0;
+            bool is_there = read.is_of_area();
+            auto take = [&](const value& member) {
+                if (at >= first && at < end) members.push_back(tree.scalar(member));
+                return ++at < end;
+            };
+            if (read.is_of_area()) {
+                read.visit_state([&](const state_view& now) {
+                    for_each_shown_key(now, "", {},
+                                       [&](std::string_view key) { return take(value(key)); });
+                });
+            } else {
+                read.visit([&](const found_object& one) {
+                    is_there = true;
+                    if (one.type.kind == type_kind::list)
+                        return (void)(of_list = range_of_list(tree, one, first, end));
+                    for_each_member(one, "", take,
+                                    static_cast<std::size_t>(std::max<std::int64_t>(end, 0)));
+                });
+            }
+            if (is_there && !of_list && std::min(first, end) < 0)
+                misuse("only a list counts positions from its end");
+            return of_list ? *of_list : tree.array(members, std::identity());
         });
+    });
+}
+
+extern "C" weft_code weft_listing_new(weft_replica* replica, const char* prefix,
+                                      weft_listing** out) {
+    return guarded([&] {
+        given(out, "out");
+        given(prefix, "the prefix");
+        frozen_state now = must(replica_call(replica).area().freeze());
+        *out = static_cast<weft_listing*>(
+            hand_out(std::make_shared<listing_handle>(std::move(now), prefix)));
+    });
+}
+
+extern "C" weft_code weft_listing_next(weft_listing* listing, uint64_t count,
+                                       const weft_value** out) {
+    return guarded([&] {
+        given(out, "out");
+        const auto of = find<listing_handle>(listing);
+        const std::scoped_lock hold(of->mutex);
+        std::vector<std::string> keys;
+        for_each_shown_key(of->state.view(), of->prefix, of->last, [&](std::string_view key) {
+            if (keys.size() < count) keys.emplace_back(key);
+            return keys.size() < count;
+        });
+        if (!keys.empty()) of->last = keys.back();
+        *out = hand_out_value([&](value_tree& tree) { return texts_of(tree, keys); });
     });
 }
 
@@ -234,6 +339,9 @@ extern "C" weft_code weft_count(weft_replica* replica, weft_names path, uint64_t
                     count = one.there.as<sequence_store>().items().size().points;
                 } else if (one.type.kind == type_kind::add_wins_set) {
                     count = one.there.as<add_wins_store<value>>().size();
+                } else if (one.type.kind == type_kind::map &&
+                           one.there.as<map_store>().holds_only(type_kind::lww_register)) {
+                    count = count_shown(one.there.as<map_store>(), one.path, &one.now.conflicts);
                 } else {
                     for_each_member(one, "", take);
                 }

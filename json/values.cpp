@@ -250,6 +250,8 @@ json::value json_of_score(double score) {
     return whole ? json::value(*whole) : json_of(value(score));
 }
 
+} // namespace
+
 json::value json_of_element(const map_store& around, const value& element,
                             std::vector<std::string_view>& path, const conflict_index& conflicts) {
     auto name = element.as_object();
@@ -266,7 +268,7 @@ json::value json_of_element(const map_store& around, const value& element,
     return content ? std::move(*content) : json::value();
 }
 
-} // namespace
+namespace {} // namespace
 
 std::optional<json::value> json_of(const map_store& around, const object& there, type_id type,
                                    std::vector<std::string_view> path,

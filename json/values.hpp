@@ -47,6 +47,11 @@ struct listed_object {
                                            std::span<const std::string_view> path,
                                            std::string_view name, const conflict_index& conflicts);
 
+// One element of the list at `path`, which is as before afterwards.
+[[nodiscard]] boost::json::value json_of_element(const map_store& around, const value& element,
+                                                 std::vector<std::string_view>& path,
+                                                 const conflict_index& conflicts);
+
 // The names below a key. The member of a sorted set appears without its mark.
 [[nodiscard]] boost::json::array json_of_fields(std::span<const std::string> names);
 [[nodiscard]] boost::json::object json_of(const version_vector& vector);

@@ -376,6 +376,24 @@ FUNCTION(keys, "hnt") {
     return new_value(code, out);
 }
 
+FUNCTION(range, "hnii") {
+    const weft_value* out = NULL;
+    weft_code code = SHORT(weft_range(a->handle, a->names[0], a->numbers[0], a->numbers[1], &out));
+    return new_value(code, out);
+}
+
+FUNCTION(listing, "ht") {
+    weft_listing* out = NULL;
+    weft_code code = SHORT(weft_listing_new(a->handle, a->texts[0], &out));
+    return new_handle(code, out, free_at_once);
+}
+
+FUNCTION(next_keys, "hi") {
+    const weft_value* out = NULL;
+    weft_code code = SHORT(weft_listing_next(a->handle, (uint64_t)a->numbers[0], &out));
+    return new_value(code, out);
+}
+
 FUNCTION(count, "hn") {
     uint64_t out = 0;
     weft_code code = SHORT(weft_count(a->handle, a->names[0], &out));
@@ -681,6 +699,9 @@ static PyMethodDef functions[] = {
     LISTED(get),
     LISTED(peek),
     LISTED(keys),
+    LISTED(range),
+    LISTED(listing),
+    LISTED(next_keys),
     LISTED(count),
     LISTED(contains),
     LISTED(sql),

@@ -1,9 +1,10 @@
 """The maps with one prefix, as dataclasses."""
+import copy
 import dataclasses
 import functools
 import inspect
 import json
-from collections.abc import Callable, ItemsView, Iterator, ValuesView
+from collections.abc import Callable, ItemsView, Iterable, Iterator, ValuesView
 from functools import partial
 from typing import Any, TypeVar
 
@@ -37,6 +38,18 @@ def _is_generated(declared: "dataclasses.Field[Any]", value: object) -> bool:
     if isinstance(value, (list, dict, set, frozenset, tuple)) or dataclasses.is_dataclass(value):
         return False
     return declared.default_factory is not dataclasses.MISSING or not declared.init
+
+
+def _without_containers(one: T, names: Iterable[str]) -> T:
+    """A copy in which the long lists, sets and dicts among these fields are empty. So they cost a write nothing."""
+    values: dict[str, Any] = {name: getattr(one, name, None) for name in names}
+    long = {name: type(value) for name, value in values.items() if type(value) in (list, set, dict) and len(value) > 4}
+    if not long:
+        return one
+    out = copy.copy(one)
+    for name, kind in long.items():
+        object.__setattr__(out, name, kind())
+    return out
 
 
 class Collection(LiveMapping[T]):
@@ -77,7 +90,8 @@ class Collection(LiveMapping[T]):
                 one: T = self._record.read((key,), stored)
             except WrongType:  # `fields` may mend it
                 one = self._record.read((key,), stored, fields)
-            as_read = self._record.flat((key,), one)
+            compared = one if function or is_new else _without_containers(one, stored.keys() - fields)
+            as_read = self._record.flat((key,), compared)
             for known in self._record.members:  # a generated id or time is stored, or each read would give another
                 make = known.declared.default_factory
                 if make is not dataclasses.MISSING and known.name not in stored and make() != getattr(one, known.name):
@@ -86,13 +100,14 @@ class Collection(LiveMapping[T]):
                     del as_read[known.name]
             for name, value in fields.items():
                 object.__setattr__(one, name, value)
+                object.__setattr__(compared, name, value)
             returned: Any = function and function(one)
             if inspect.iscoroutine(returned):
                 returned.close()
                 raise TypeError("edit takes a plain function: this one would run after its end")
             if isinstance(returned, self._record.kind):
-                one = returned
-            self._store.write(self._write(key, as_read, one, tuple(fields), flags))
+                one = compared = returned
+            self._store.write(self._write(key, as_read, compared, tuple(fields), flags))
             return one
 
         return self._store.atomically(change)
@@ -287,7 +302,10 @@ class Collection(LiveMapping[T]):
         return self._is_own(key) and key in self._area
 
     def __iter__(self) -> Iterator[str]:
-        return iter(self._area.names(self._prefix))
+        return self._area._each_name(self._prefix)
+
+    def __bool__(self) -> bool:
+        return len(self) > 0 if _native.in_transaction() else next(iter(self), None) is not None
 
     def __len__(self) -> int:
         return _native.count_keys(self._store.handle, self._prefix)

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import builtins
 import operator
+import sys
 from collections.abc import (ItemsView, Iterable, Iterator, Mapping, MutableMapping, MutableSequence, MutableSet,
                              Set as AbstractSet, ValuesView)
 from functools import partial
@@ -38,11 +39,14 @@ class Place:
             raise WrongType(f"{shown(self._path)} holds {found!r:.80}, and no {kind.__name__}")
         return found
 
-    def _count(self, kind: type) -> int:
+    def _check(self, kind: type) -> None:
         found = peek(self._store.handle, self._path) if self._path else ()
         name, content = found if type(found) is tuple and found else ("single value or text", found)
         if found != () and not isinstance(content, kind):
             raise WrongType(f"{shown(self._path)} holds a {name}, and no {type(self).__name__.lower()}")
+
+    def _count(self, kind: type) -> int:
+        self._check(kind)
         return _native.count(self._store.handle, self._path)
 
     def __reduce__(self) -> Any:
@@ -208,7 +212,14 @@ class Set(Place, MutableSet[Any]):
 
     def pop(self) -> Any:
         """Removes any element, and returns it."""
-        return self._store.atomically(super().pop)
+        def take() -> Any:
+            self._check(set)
+            for one in _native.range(self._store.handle, self._path, 0, 1):
+                self.discard(one)
+                return frozen(one)
+            raise KeyError("the set is empty")
+
+        return self._store.atomically(take)
 
     def clear(self) -> None:
         """Removes all elements."""
@@ -312,7 +323,12 @@ class List(Place, MutableSequence[Any]):
 
     def __getitem__(self, index: int | slice) -> Any:
         if isinstance(index, slice):
-            return frozen(self.read())[index]
+            first, end, step = index.indices(sys.maxsize)
+            if step != 1 or peek(self._store.handle, self._path) != ("list", []):
+                return frozen(self.read())[index]
+            first, end = (at - sys.maxsize if given is not None and given < 0 else at
+                          for at, given in ((first, index.start), (end, index.stop)))
+            return frozen(_native.range(self._store.handle, self._path, first, end))[:]
         return frozen(_native.get(self._store.handle, self._at(self._positions(index)[0])))
 
     def assign(self, values: Iterable[Any], *, key_field: str) -> None:
@@ -421,6 +437,13 @@ class _Values(ValuesView[Any]):
         return (value for _, value in self._mapping.items())
 
 
+def _listed_keys(listing: object) -> Iterator[str]:
+    yield from _native.next_keys(listing, 4)
+    rest = _native.next_keys(listing, -1)
+    del listing  # writers copy what they change while it lives
+    yield from rest
+
+
 class Map(Scope, LiveMapping[Any]):
     """A mapping whose fields merge one by one. Maps, sets and lists in it are read as live views."""
 
@@ -446,7 +469,7 @@ class Map(Scope, LiveMapping[Any]):
     def popitem(self) -> tuple[str, Any]:
         """Removes the first key, and returns it with a plain copy of what it held."""
         def take() -> tuple[str, Any]:
-            for key in self:
+            for key in self._first_name():
                 return key, self.pop(key)
             raise KeyError("the mapping is empty")
 
@@ -486,7 +509,20 @@ class Map(Scope, LiveMapping[Any]):
         return isinstance(key, str) and peek(self._store.handle, self._path + (key,)) != ()
 
     def __iter__(self) -> Iterator[str]:
-        return iter(self.names())
+        return self._each_name("")
+
+    def _each_name(self, prefix: str) -> Iterator[str]:
+        """The names of this moment. Of keys, it fetches the rest only when the first few are taken."""
+        if self._path or _native.in_transaction():
+            return iter(self.names(prefix))
+        return _listed_keys(_native.listing(self._store.handle, prefix))
+
+    def _first_name(self) -> builtins.list[str]:
+        self._check(dict)
+        return _native.range(self._store.handle, self._path, 0, 1)
+
+    def __bool__(self) -> bool:
+        return bool(self._first_name())
 
     def __len__(self) -> int:
         return self._count(dict)

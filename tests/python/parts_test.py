@@ -1,0 +1,49 @@
+"""Calls that give a part of a long object give what the whole would."""
+import itertools
+from dataclasses import dataclass, field
+
+import pytest
+
+
+@dataclass
+class Order:
+    owner: str
+    lines: list[int]
+    totals: dict[str, int] = field(default_factory=dict)
+
+
+def test_slices_are_those_of_a_list(r):
+    model = [1, "two", {"n": 3}, [4], {"time": 5}, None]
+    r["l"] = model
+    r.list("live").extend(model)
+    for start, stop in itertools.product([None, -9, -6, -2, 0, 2, 6, 9], repeat=2):
+        assert r.list("live")[start:stop] == r.list("l")[start:stop] == model[start:stop]
+    assert r.list("live")[::-2] == model[::-2] and r.list("none")[-3:] == []
+
+
+def test_a_loop_over_keys_sees_none_that_it_adds(r):
+    names = [f"k{at:02}" for at in range(20)]
+    r.update(dict.fromkeys(names, 1))
+    seen = []
+    for key in r:
+        seen.append(key)
+        r["new " + key] = r.pop(key)
+    assert seen == names
+
+
+def test_pop_and_bool_empty_an_object(r):
+    r["s"], r["m"] = {3, 1, 2}, {"b": 2, "a": 1}
+    assert sorted(r.set("s").pop() for _ in range(3)) == [1, 2, 3]
+    assert r.map("m") and [r.map("m").popitem(), r.map("m").popitem()] == [("a", 1), ("b", 2)]
+    assert not r.map("m") and not r.documents(Order, "o:")
+    for take in (r.set("s").pop, r.map("m").popitem, r.popitem):
+        with pytest.raises(KeyError):
+            take()
+
+
+def test_an_edit_of_one_field_leaves_long_fields_alone(r):
+    orders = r.documents(Order, "o:")
+    orders["o:1"] = Order("Ada", list(range(9)), {str(at): at for at in range(9)})
+    expected = Order("Grace", list(range(9)), {str(at): at for at in range(9)})
+    assert orders and orders.edit("o:1", owner="Grace") == orders["o:1"] == expected
+    assert orders.edit("o:1", lines=[7]).lines == orders["o:1"].lines == [7]
