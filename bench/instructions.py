@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Counts the instructions of single operations with callgrind. Fails if one takes 3 % more than
-bench/instructions.json records for the same compiler and kind of processor.
+bench/instructions.json records for the same compiler and kind of processor, or if a small request grows with
+the data beside it.
 
 usage: bench/instructions.py [--write]      --write records the counts"""
 import concurrent.futures
@@ -16,12 +17,19 @@ RECORD = pathlib.Path("bench/instructions.json")
 OPERATIONS = ["write", "read", "remote change", "INCR", "SADD", "HSET", "SET", "put record", "update record",
               "frozen read", "state transfer", "get order", "update order", "packed get order", "packed update order"]
 MORE_MAX = 0.03
+# Rows of bench_breadth that take at most twice the instructions beside thirty times the data; or twice those of
+# another row, if one is named.
+SMALL_REQUESTS = {"edit in a list of maps, after a move": "", "move in a list of maps": "",
+                  "write among subscribers of other keys": "", "C: first field of a map": "", "C: size of a map": "",
+                  "update of one element": "get of a record with a long list",
+                  "update of one entry": "get of a record with a long dictionary"}
 
 
-def count(name: str) -> int:
-    profile = BUILD / f"bench/callgrind.{name.replace(' ', '_')}"
+def count(name: str, *size: str) -> int:
+    profile = BUILD / f"bench/callgrind.{'_'.join((*name.split(), *size))}"
+    program = BUILD / ("bench/bench_breadth" if size else "bench/counted_work")
     done = subprocess.run(["valgrind", "--tool=callgrind", f"--callgrind-out-file={profile}",
-                           "--toggle-collect=*::counted(*", str(BUILD / "bench/counted_work"), name],
+                           "--toggle-collect=*::counted(*", str(program), name, *size],
                           capture_output=True, text=True)
     collected = int(done.stderr.split("Collected :")[1].split()[0]) if done.returncode == 0 else 0
     if collected == 0:
@@ -29,7 +37,17 @@ def count(name: str) -> int:
     return collected // int(done.stdout)
 
 
+def stays_small(name: str) -> bool:
+    baseline = count(SMALL_REQUESTS[name], "3000") if SMALL_REQUESTS[name] else count(name, "100")
+    large = count(name, "3000")
+    print(f"{name:40} {large:8}, beside {baseline:8}" + ("" if large <= 2 * baseline else ": too many"))
+    return large <= 2 * baseline
+
+
 def main() -> int:
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        if not all(list(pool.map(stays_small, SMALL_REQUESTS))):
+            return 1
     command = json.loads((BUILD / "compile_commands.json").read_text())[0]["command"].split(" -")[0].split()
     version = subprocess.run([*command, "-v"], capture_output=True, text=True, check=True).stderr
     compiler = re.findall(r"\w+ version [\d.]+", version)[0] + " on " + platform.machine()

@@ -34,5 +34,7 @@ if sqlite.found()
       build_by_default: false)
   endforeach
 endif
+executable('bench_breadth', 'support/breadth.cpp', link_with: c_static, dependencies: weft, include_directories: root,
+  build_by_default: false)
 executable('bench_c_interface', 'c_interface.cpp', link_whole: bench_support, link_with: c_static,
   dependencies: [weft, benchmark_dep], build_by_default: false)
