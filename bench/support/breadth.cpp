@@ -200,7 +200,7 @@ std::vector<row> rows() {
         {"write among subscribers of other keys",
          [](const setting& in) -> call {
              for (std::size_t at = 0; at < in.size / 10; ++at)
-                 WEFT_CHECK(in.r.subscribe({order_key(at), false}, [](const change_event&) {}));
+                 WEFT_CHECK(in.r.subscribe_key(order_key(at), [](const change_event&) {}));
              return [&r = in.r](std::size_t) { WEFT_CHECK(r.counter("n").increment()); };
          }},
         {"first ten records by key",

@@ -215,13 +215,14 @@ private:
     [[nodiscard]] key_filter filter() const { return keys_to_revert(request_, to_.change); }
     [[nodiscard]] key_filter with_rules() const {
         return
-            [wanted = filter()](std::string_view key) { return key == rules_key || wanted(key); };
+            [is = filter()](auto key) { return key == rules_key || key == copies_key || is(key); };
     }
 
     // ---- what differs
 
     void take_then(keyspace objects) {
         then_ = std::move(objects);
+        then_copies_ = copy_index(then_);
         if (!resumes_ && record_.since.empty()) return read_earlier_reverts();
         // The state in which it began says what was written since.
         build(record_.begun_at(), &revert_job::take_begun);
@@ -405,8 +406,8 @@ private:
     }
 
     revert_planner planner() const {
-        return {then_,        begun_,      record_.begun_at(), earlier_.history, rules_,
-                past_values_, started_ms_, undoes(),           record_.deleted};
+        return {then_,  then_copies_, begun_,      record_.begun_at(), earlier_.history,
+                rules_, past_values_, started_ms_, undoes(),           record_.deleted};
     }
 
     // ---- who changed it since
@@ -618,6 +619,7 @@ private:
     std::shared_ptr<attachment_return> attachments_;
     std::int64_t started_ms_ = 0; // of this process's part of the revert
     keyspace then_;
+    copy_index then_copies_;
     keyspace begun_;                          // at record_.begun
     std::set<std::string, std::less<>> keys_; // that looked otherwise
     std::set<std::string, std::less<>>::iterator next_;

@@ -3,6 +3,8 @@
 #include "recovery/archive/revert_keys.hpp"
 #include "replica/member/engine_port.hpp"
 #include "replica/state/moved_documents.hpp"
+#include "replica/state/object_path.hpp"
+#include "replica/state/rival_copies.hpp"
 
 #include <set>
 
@@ -35,9 +37,29 @@ void revert_planner::plan(const std::string& key, const keyspace& now, undo_plan
                        {find(then), at_begin, find(now), &then.root_of(key), &now.root_of(key)},
                        begun_at, rules, out, only_deleted, past);
     }
+    refuse_doubled(key, first, out);
     bool moved = then.moment_of(key) != begun.moment_of(key) && !only_deleted;
     if (!is_anew && (moved || out.steps.size() > first))
         add_way_of_expiry(key, then, begun, now, first, out);
+}
+
+void revert_planner::refuse_doubled(const std::string& key, std::size_t first_step,
+                                    undo_plan& out) const {
+    const copy_index::rival_map& all = then_copies.rivals();
+    for (auto at = all.lower_bound({{key}, conflict_index::whole_name});
+         at != all.end() && at->first.path.front() == key; ++at) {
+        const conflict_index::place& where = at->first;
+        if (standing_copies(then, where, at->second).size() < 2) continue;
+        const auto inside = std::ranges::remove_if(
+            out.steps.begin() + static_cast<std::ptrdiff_t>(first_step), out.steps.end(),
+            [&](const back_step& one) {
+                return std::ranges::mismatch(where.path, one.path).in1 == where.path.end();
+            });
+        if (inside.empty()) continue;
+        out.steps.erase(inside.begin(), inside.end());
+        out.impossible.push_back(to_string(where.type) + " " + shown(path_views(where.path)) +
+                                 " (it had concurrent copies)");
+    }
 }
 
 void revert_planner::preview(const std::string& key, engine_port& area, undo_plan& out) const {

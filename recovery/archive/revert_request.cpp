@@ -49,7 +49,7 @@ result<void> check_named_changes(const revert_request& r, const locked_state& lo
 
 std::set<std::string, std::less<>>
 prefixes_to_read(const revert_request& r, const std::shared_ptr<const named_change>& change) {
-    std::set<std::string, std::less<>> out{std::string(rules_key)};
+    std::set<std::string, std::less<>> out{std::string(rules_key), std::string(copies_key)};
     if (!r.change.empty() && change) {
         out.insert(change->keys.begin(), change->keys.end());
         return out;

@@ -15,7 +15,7 @@ namespace weft {
 // An error if the request names changes that this state cannot tell.
 [[nodiscard]] result<void> check_named_changes(const revert_request& r, const locked_state& locked);
 
-// Each of those keys, and that of the rules, begins with one of these.
+// Each of those keys, and those of rules and copies, begins with one of these.
 [[nodiscard]] std::set<std::string, std::less<>>
 prefixes_to_read(const revert_request& r, const std::shared_ptr<const named_change>& change);
 

@@ -7,6 +7,7 @@
 #include "replica/api/moved_attachments.hpp"
 #include "replica/api/unheard_writers.hpp"
 #include "replica/history/undo_plan.hpp"
+#include "replica/state/copy_notes.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
 
@@ -24,7 +25,8 @@ constexpr std::uint64_t moved_file_bytes_at_once = 64U << 20U;
 // Writes objects of one state anew in a transaction of another area.
 class object_copier {
 public:
-    object_copier(const state_view& from, const transaction& to) : from_(from), to_(to) {}
+    object_copier(const state_view& from, const transaction& to, std::vector<copied_object>& copied)
+        : from_(from), to_(to), copied_(copied) {}
 
     result<void> copy_key(std::string_view key, std::string_view new_key) {
         old_path_ = {std::string(key)};
@@ -40,7 +42,6 @@ public:
 
     std::size_t parts = 0;
     std::size_t bytes = 0;
-    bool adds_up = false; // it has written a counter, text or list
 
 private:
     // All objects that have the last name of the path.
@@ -55,7 +56,10 @@ private:
             type_id type = at->key.type();
             if (!is_shown(*at, above, &from_.conflicts)) continue;
             ++parts;
-            adds_up = adds_up || is_plain_counter(type.kind) || is_sequence(type.kind);
+            if (is_sequence(type.kind)) copied_.push_back({new_path_, type, 0});
+            if (is_plain_counter(type.kind))
+                copied_.push_back(
+                    {new_path_, type, {}, origin_of(at->value.as<counter_store>(), false)});
             auto done = is_container(type.kind)        ? copy_map(at->value, target)
                         : type.kind == type_kind::list ? copy_list(around, at->value, target)
                         : type.kind == type_kind::text ? copy_text(at->value, target)
@@ -164,6 +168,7 @@ private:
 
     const state_view& from_;
     const transaction& to_;
+    std::vector<copied_object>& copied_; // what adds up
     std::vector<std::string> old_path_;
     std::vector<std::string> new_path_;
 };
@@ -340,10 +345,8 @@ private:
             std::string_view path[] = {key};
             is_document = state.objects.creations_of(key) != nullptr;
             types = shown_types(state, path);
-            object_copier copier(state, to);
+            object_copier copier(state, to, copied_);
             done = copier.copy_key(key, new_key(key));
-            for (const type_id type : copier.adds_up ? types : std::vector<type_id>())
-                copied_.push_back({{std::string(new_key(key))}, stored_type(type)});
             parts_ += copier.parts;
             batch.bytes += copier.bytes;
             const auto named = files_.of_key(state.objects, key);

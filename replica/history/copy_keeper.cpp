@@ -86,10 +86,10 @@ public:
     void add(const copied_object& copy) {
         path_.assign(copy.path.begin(), copy.path.end());
         if (const object* there = now_.objects.find(path_, copy.type))
-            add_object(copy.type, *there, copy.first_clock);
+            add_object(copy.type, *there, first_clock_of(copy), copy.origin);
         if (copy.type.kind != type_kind::list || copy.first_clock) return;
         if (const object* objects = now_.objects.find_record(path_, {type_kind::list_objects}))
-            add_object({type_kind::list_objects}, *objects, {});
+            add_object({type_kind::list_objects}, *objects);
     }
     [[nodiscard]] std::vector<value> take() {
         end_note();
@@ -97,17 +97,26 @@ public:
     }
 
 private:
-    void add_object(type_id type, const object& there, std::optional<std::uint64_t> first_clock) {
+    // A note supersedes the earlier ones of its writer, so one of a part of a list has to cover them.
+    [[nodiscard]] std::optional<std::uint64_t> first_clock_of(const copied_object& copy) const {
+        const copy_index* known = now_.conflicts.copies();
+        if (known == nullptr || copy.first_clock.value_or(0) == 0) return copy.first_clock;
+        const auto earlier = known->newest_part(path_, copy.type, now_.self);
+        return earlier ? earlier->first : copy.first_clock;
+    }
+    void add_object(type_id type, const object& there,
+                    std::optional<std::uint64_t> first_clock = {},
+                    std::optional<std::uint64_t> origin = {}) {
         if (const auto* map = std::get_if<map_store>(&there.data())) {
             for (const child_entry& child : map->children()) {
                 path_.push_back(child.key.name());
-                add_object(child.key.type(), child.value, {});
+                add_object(child.key.type(), child.value);
                 path_.pop_back();
             }
         } else if (const auto* counter = std::get_if<counter_store>(&there.data())) {
             const counter_store::row* own = counter->find(now_.self);
             if (own == nullptr || !own->live()) return;
-            add_part(type, {0, own->last_op, own->sum,
+            add_part(type, {origin ? *origin : origin_of(*counter, true), own->last_op, own->sum,
                             static_cast<std::uint64_t>(own->sum) -
                                 static_cast<std::uint64_t>(own->reset_sum)});
         } else if (is_sequence(type.kind)) {
@@ -203,7 +212,8 @@ result<void> copy_keeper::claim_at(const place& where) {
     std::vector<replica_id> own_ids = history_.earlier_ids();
     own_ids.push_back(ids_.id());
     for (const standing_copy& own : all) {
-        if (!std::ranges::contains(own_ids, own.of.note.replica)) continue;
+        // A person may have erased a copy by hand, so the others must not yield to an emptied one.
+        if (own.is_emptied || !std::ranges::contains(own_ids, own.of.note.replica)) continue;
         const state_view now = view();
         const copied_part& part = own.of.part;
         const bool is_edited =
@@ -218,7 +228,8 @@ result<void> copy_keeper::claim_at(const place& where) {
             claim = is_edited ? copy_claim::edited : copy_claim::unedited;
         const auto comes_first = [&](const standing_copy& other) {
             const copy_claim theirs = other.of.claim_in(now.objects);
-            return other.of.part.content == part.content &&
+            return !other.is_emptied && other.of.part.content == part.content &&
+                   (is_sequence(where.type.kind) || other.of.part.first == part.first) &&
                    (theirs > claim || (theirs == claim && other.of.note < own.of.note));
         };
         if (claim == copy_claim::unedited && !is_edited && std::ranges::any_of(all, comes_first))
@@ -247,6 +258,7 @@ result<void> copy_keeper::take_back(const place& where, const standing_copy& own
 // `with_objects`: those that no item names any more go, too.
 result<void> copy_keeper::erase(const place& where, std::vector<item_range> items,
                                 bool with_objects) {
+    if (items.empty()) return {};
     const std::vector<std::string_view> path = path_views(where.path);
     const auto named = [&] {
         return with_objects && where.type.kind == type_kind::list

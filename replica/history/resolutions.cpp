@@ -86,7 +86,9 @@ result<void> resolutions::resolve(const conflict& seen, const resolution& how) {
         }
         auto done = check_bound(path, seen.type, *wanted);
         if (done) done = set_counter(path, seen.type, *wanted);
-        if (done) done = copies_.note(std::array{copied_object{seen.path, seen.type}});
+        copied_object copy{seen.path, seen.type};
+        if (how.content) copy.origin = 0;
+        if (done) done = copies_.note({&copy, 1});
         settles.argument = *wanted;
         return !done || now->is_of_copies() ? done : changes_.apply(std::move(settles));
     }

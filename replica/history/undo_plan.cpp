@@ -354,11 +354,21 @@ private:
 
     // What was added since stays on top.
     void change_counter(type_id type, const object_times& of) {
-        auto count = [](const object* one) { // `read` stops at the ends of 64 bits
+        // Such increments are gone already.
+        auto was_reset_since = [&](replica_id whose) {
+            if (only_adds_ || of.begun == nullptr || of.now == nullptr) return false;
+            const counter_store::row* begun = of.begun->as<counter_store>().find(whose);
+            const counter_store::row* now = of.now->as<counter_store>().find(whose);
+            return begun != nullptr && now != nullptr && begun->live() &&
+                   now->reset_op >= begun->last_op;
+        };
+        auto count = [&](const object* one) { // `read` stops at the ends of 64 bits
             __int128 out = 0;
             if (one == nullptr) return out;
-            for (const counter_store::row& row : one->as<counter_store>().rows())
-                out += row.live() ? static_cast<__int128>(row.sum) - row.reset_sum : 0;
+            for (const counter_store::row& row : one->as<counter_store>().rows()) {
+                if (row.live() && !was_reset_since(row.replica))
+                    out += static_cast<__int128>(row.sum) - row.reset_sum;
+            }
             return out;
         };
         std::int64_t by = 0;

@@ -66,8 +66,9 @@ std::set<replica_id> tombstone_collection::ended_ids() const {
     return out;
 }
 
-// Of a complete mesh only the first member by name hears all.
-bool tombstone_collection::have_holders_answered(const std::function<void(const session&)>& hear) {
+// If it `defers`, then of a complete mesh only the first member by name hears all.
+bool tombstone_collection::have_holders_answered(const std::function<void(const session&)>& hear,
+                                                 bool defers) {
     if (!membership_.knows_members()) return false;
     std::vector<std::string> others = expiry_.holders();
     std::erase(others, options_.name);
@@ -77,8 +78,8 @@ bool tombstone_collection::have_holders_answered(const std::function<void(const 
     auto has_answered = [&](session& s) {
         hear(s);
         if (s.detour) return asked_ && asked_->has_stated(s);
-        const bool goes_first =
-            peers_[*s.peer].listed && membership_.complete_mesh() && s.name < options_.name;
+        const bool goes_first = defers && peers_[*s.peer].listed && membership_.complete_mesh() &&
+                                s.name < options_.name;
         return s.caught_up && !(goes_first && s.is_full());
     };
     const holder_poll of_linked(detours_, detour_purpose::background, step_.now);
@@ -133,8 +134,10 @@ void tombstone_collection::remove_notes(const map_store& all, const writing_devi
     if (ripe.empty()) return;
     std::ranges::sort(ripe);
     version_vector at_holders = history_.applied();
-    if (!have_holders_answered([&](const session& s) { hear(s, at_holders); })) {
-        notes_await_holders_ = age_ms(std::get<hlc>(ripe.front())) > asking_pause_ms_min;
+    // The first member may be one that writes nothing.
+    const bool is_overdue = age_ms(std::get<hlc>(ripe.front())) > asking_pause_ms_min;
+    if (!have_holders_answered([&](const session& s) { hear(s, at_holders); }, !is_overdue)) {
+        notes_await_holders_ = is_overdue;
         return;
     }
     std::erase_if(ripe, [&](const auto& one) { return !at_holders.covers(std::get<dot>(one)); });

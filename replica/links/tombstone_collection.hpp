@@ -47,7 +47,8 @@ private:
     void forget_sums();
     void remove_notes(const map_store& all, const writing_devices& devices);
     // `hear` gets the sessions with the other holders.
-    [[nodiscard]] bool have_holders_answered(const std::function<void(const session&)>& hear);
+    [[nodiscard]] bool have_holders_answered(const std::function<void(const session&)>& hear,
+                                             bool defers = true);
     [[nodiscard]] instant next_poll() const;
     void find_all(const map_store& in, place& path);
     [[nodiscard]] std::set<replica_id> complete_ids(std::set<replica_id> ended);

@@ -107,6 +107,9 @@ struct copied_object {
     type_id type;
     // If set, only the writer's items from this clock on are the copy, and none of the objects in them.
     std::optional<std::uint64_t> first_clock = {};
+    // Of a counter: the origin_of what was copied, or 0 for a number that a person gave. If unset, it is a
+    // copy of what was reset in this counter.
+    std::optional<std::uint64_t> origin = {};
 };
 
 // The member that a replica id belongs to. The first run of each id states it.

@@ -5,6 +5,8 @@
 #include "replica/state/path_codec.hpp"
 #include "replica/state/vector_codec.hpp"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -43,6 +45,12 @@ type_id decode_copied_place(byte_reader& in, std::vector<std::string>* path) {
     return type;
 }
 
+void encode_copied_place(byte_writer& out, std::span<const std::string_view> path, type_id type) {
+    encode_path_lead(out, {0, path.size()});
+    for (const std::string_view name : path) out.text(name);
+    encode(out, type);
+}
+
 copied_part decode_copied_part(byte_reader& in) {
     return {.first = in.varint(), .end = in.varint(), .sum = in.zigzag(), .content = in.u64()};
 }
@@ -51,13 +59,22 @@ copied_part decode_copied_part(byte_reader& in) {
 
 void encode_copied_part(byte_writer& out, std::span<const std::string_view> path, type_id type,
                         const copied_part& part) {
-    encode_path_lead(out, {0, path.size()});
-    for (const std::string_view name : path) out.text(name);
-    encode(out, type);
+    encode_copied_place(out, path, type);
     out.varint(part.first);
     out.varint(part.end);
     out.zigzag(part.sum);
     out.u64(part.content);
+}
+
+std::uint64_t origin_of(const counter_store& counter, bool only_reset) {
+    byte_writer out;
+    for (const counter_store::row& row : counter.rows()) {
+        const std::uint64_t upto = only_reset ? row.reset_op : row.last_op;
+        if (upto == 0) continue;
+        out.u64(std::to_underlying(row.replica));
+        out.varint(upto);
+    }
+    return XXH3_64bits(out.view().data(), out.size()) & UINT32_MAX;
 }
 
 std::string rival_copy::claim_name() const {
@@ -196,6 +213,16 @@ std::optional<copy_index::place> copy_index::place_of(std::string_view field) co
     return where.path.empty() ? std::nullopt : std::optional(std::move(where));
 }
 
+std::optional<copied_part> copy_index::newest_part(std::span<const std::string_view> path,
+                                                   type_id type, replica_id writer) const {
+    byte_writer where;
+    encode_copied_place(where, path, type);
+    const std::uint64_t place_hash = hash_of(as_text(where.view()));
+    const auto end = entries_.upper_bound({place_hash, {writer, UINT64_MAX}, 0});
+    if (end == entries_.lower_bound({place_hash, {writer, 0}, 0})) return std::nullopt;
+    return part_of(*std::prev(end)).second;
+}
+
 version_vector copy_index::newest_notes() const {
     version_vector out;
     for (auto at = notes_.begin(); at != notes_.end();) {
@@ -207,11 +234,16 @@ version_vector copy_index::newest_notes() const {
 
 std::set<std::string, std::less<>> copy_index::names_around(const std::set<dot>& some) const {
     std::set<dot> all = some;
-    for (const dot at : some) {
-        for (const entry& one : entries_of(at)) {
+    std::set<std::uint64_t> visited;
+    for (std::vector open(some.begin(), some.end()); !open.empty();) {
+        const std::vector<entry> parts = entries_of(open.back());
+        open.pop_back();
+        for (const entry& one : parts) {
+            if (!visited.insert(one.place_hash).second) continue;
             for (auto other = entries_.lower_bound({one.place_hash, {}, 0});
-                 other != entries_.end() && other->place_hash == one.place_hash; ++other)
-                all.insert(other->note);
+                 other != entries_.end() && other->place_hash == one.place_hash; ++other) {
+                if (all.insert(other->note).second) open.push_back(other->note);
+            }
         }
     }
     std::set<std::string, std::less<>> out;

@@ -15,11 +15,14 @@ namespace weft {
 
 // What one copy has written into one counter, text or list.
 struct copied_part {
-    std::uint64_t first = 0;   // items: the first clock
+    std::uint64_t first = 0;   // items: the first clock. A counter: its origin
     std::uint64_t end = 0;     // items: behind the last clock. A counter: its operation
     std::int64_t sum = 0;      // a counter: the writer's sum after that operation
     std::uint64_t content = 0; // the amount, or a hash of the items
 };
+// Tells which increments a copy stands for: those in the counter, or else those that were reset there. Two
+// writers who have each added 1 copy equal amounts, and yet neither copy may go.
+[[nodiscard]] std::uint64_t origin_of(const counter_store& counter, bool only_reset);
 // A note is a version vector of the notes that its writer had seen, and then such parts.
 void encode_copied_part(byte_writer& out, std::span<const std::string_view> path, type_id type,
                         const copied_part& part);
@@ -58,6 +61,12 @@ public:
     using place = conflict_index::place;
     using rival_map = std::map<place, std::vector<rival_copy>>;
 
+    copy_index() = default;
+    explicit copy_index(const keyspace& state) {
+        update_all(state, news);
+        news.clear();
+    }
+
     // Reads one field of `copies_key` again. Adds the places whose rivals or claims may have changed.
     void update(const keyspace& state, std::string_view field, std::set<place>& changed);
     // The same for all fields.
@@ -68,9 +77,11 @@ public:
     [[nodiscard]] bool has_rivals_in(std::string_view key) const;
     // The place of the part to which a field of `copies_key` belongs.
     [[nodiscard]] std::optional<place> place_of(std::string_view field) const;
+    [[nodiscard]] std::optional<copied_part> newest_part(std::span<const std::string_view> path,
+                                                         type_id type, replica_id writer) const;
     // The newest note of each writer.
     [[nodiscard]] version_vector newest_notes() const;
-    // The names of the notes of these copies, and of all others that share a place with one of those.
+    // The names of the notes of these copies, and of all that share a place with those, and so on.
     [[nodiscard]] std::set<std::string, std::less<>> names_around(const std::set<dot>& some) const;
 
     // The places with a conflict that has changed, for whoever has to claim a copy.

@@ -106,8 +106,9 @@ value content_for(std::size_t owner, const item_owners& owners, const sequence& 
     return json_array_of(elements);
 }
 
-std::vector<standing_copy> standing_items(const sequence& items, type_kind kind,
-                                          std::span<const rival_copy> rivals) {
+std::vector<standing_copy> standing_items(const keyspace& state, const sequence_store& store,
+                                          type_kind kind, std::span<const rival_copy> rivals) {
+    const sequence& items = store.items();
     const item_owners owners(items, rivals);
     std::vector<standing_copy> out;
     for (std::size_t owner = 0; owner < rivals.size(); ++owner) {
@@ -119,10 +120,16 @@ std::vector<standing_copy> standing_items(const sequence& items, type_kind kind,
             left.has_insertions = left.has_insertions || !one.is_copied;
             is_seen = is_seen || one.kind != item_kind::mark;
         }
-        if (!is_seen) continue;
+        if (!is_seen) {
+            store.for_each_dot([&](dot one) {
+                left.is_emptied = left.is_emptied || one.replica == left.of.note.replica;
+            });
+            if (!left.is_emptied || left.of.claim_in(state) == copy_claim::taken_back) continue;
+        }
         left.content = content_for(owner, owners, items, kind);
         out.push_back(std::move(left));
     }
+    if (std::ranges::all_of(out, &standing_copy::is_emptied)) out.clear();
     return out;
 }
 
@@ -137,7 +144,7 @@ std::vector<standing_copy> standing_copies(const keyspace& state, const copy_ind
     const object* there = state.find(path_views(where.path), where.type);
     if (there == nullptr) return {};
     return is_sequence(where.type.kind)
-               ? standing_items(sequence_items_in(there), where.type.kind, rivals)
+               ? standing_items(state, there->as<sequence_store>(), where.type.kind, rivals)
                : standing_counts(there->as<counter_store>(), rivals);
 }
 

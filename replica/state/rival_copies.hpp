@@ -13,6 +13,7 @@ struct standing_copy {
     // Of a text or list: its items that are not deleted, with those that were inserted next to them.
     std::vector<item_range> items = {};
     bool has_insertions = false;
+    bool is_emptied = false; // all that it showed was erased, but nobody has removed the object
 };
 
 // A whole text or list, in the form of standing_copy::content.

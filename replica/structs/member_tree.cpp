@@ -238,7 +238,7 @@ private:
         if (after.is_one_element) {
             return write_element(
                 path_.child(after.name),
-                {.before = &before->parts.front(), .object = after.parts.front().name},
+                {.object = after.parts.front().name, .before = &before->parts.front()},
                 after.parts.front(), true);
         }
         if (after.is_whole) return write_whole(before, after);

@@ -115,6 +115,71 @@ BOOST_AUTO_TEST_CASE(copies_that_differ_wait_for_a_person) {
     BOOST_TEST((conflicts_at(hub).empty() && !has_notes(hub)));
 }
 
+BOOST_AUTO_TEST_CASE(equal_amounts_of_other_increments_are_no_equal_copies) {
+    write_job();
+    BOOST_REQUIRE(hub->map("moved").counter("n").increment(30));
+    run_ms(5'000);
+    apart([&](host& at) {
+        BOOST_REQUIRE(work(at).map("job").counter("minutes").increment());
+        delete_and_undo(at);
+        BOOST_REQUIRE(at->map("moved").counter("n").increment());
+        BOOST_REQUIRE(move_to_area(*at, {.to = "work", .key = "moved"}));
+    });
+    BOOST_TEST(conflicts_at(hub).size() == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(an_emptied_copy_waits_for_a_person) {
+    write_job();
+    apart([&](host& at) {
+        delete_and_undo(at);
+        if (&at == &hub) BOOST_REQUIRE(work(at).map("job").text("notes").assign(""));
+    });
+    const conflict open = conflicts_at(other).at(0);
+    const auto empty = std::ranges::find(open.siblings, value(""), &sibling::content);
+    BOOST_REQUIRE(empty != open.siblings.end() && work(other).resolve(open, {.take = empty->at}));
+    run_ms(5'000);
+    BOOST_TEST((notes_at(hub).empty() && conflicts_at(hub).empty()));
+}
+
+BOOST_AUTO_TEST_CASE(a_settled_conflict_stays_settled_while_another_of_its_copy_waits) {
+    write_job();
+    BOOST_REQUIRE(work(hub).map("job").text("plan").append("Dry."));
+    run_ms(5'000);
+    apart([&](host& at) {
+        delete_and_undo(at);
+        for (const char* name : {"notes", "plan"})
+            BOOST_REQUIRE(work(at).map("job").text(name).append(at.name()));
+    });
+    const std::vector<conflict> open = conflicts_at(hub);
+    BOOST_REQUIRE(work(hub).resolve(open.at(0), {.take = open[0].siblings[0].at}));
+    BOOST_REQUIRE(work(hub).map("job").text("notes").insert(0, "> "));
+    BOOST_REQUIRE(work(hub).map("job").text("notes").append(" Done."));
+    run_ms(5'000);
+    apart([&](host& at) {
+        BOOST_REQUIRE(work(at).resolve(open.at(1), {.content = value(at.name())}));
+    });
+    BOOST_TEST((conflicts_at(hub).size() == 1U && conflicts_at(hub)[0].path.back() == "plan"));
+}
+
+BOOST_AUTO_TEST_CASE(a_list_that_is_converted_in_two_steps_stands_once) {
+    BOOST_REQUIRE(work(hub).lww_register("k").set(value::of_json(R"([{"a":1},5,6])").value()));
+    run_ms(10'000);
+    apart([](host& at) {
+        for (const type_kind to : {type_kind::list, type_kind::map})
+            BOOST_REQUIRE(work(at).untyped("k").convert(to));
+    });
+    BOOST_TEST(work(hub).list<value>("k").size().value() == 3U);
+}
+
+BOOST_AUTO_TEST_CASE(notes_go_although_the_first_member_is_read_only) {
+    host& first = add("archive", {"hub", "other"});
+    first.options().read_only = true;
+    start(first);
+    write_job();
+    delete_and_undo(hub);
+    wait_until([&] { return !has_notes(hub); }, 120'000);
+}
+
 BOOST_AUTO_TEST_CASE(a_person_may_give_another_text) {
     write_job();
     apart([&](host& at) {
