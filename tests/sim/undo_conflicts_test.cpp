@@ -1,3 +1,4 @@
+#include "replica/undo/undo_stack.hpp"
 #include "resolve/strategies.hpp"
 #include "tests/sim/archiving_office.hpp"
 
@@ -178,6 +179,50 @@ BOOST_AUTO_TEST_CASE(the_archive_has_the_concurrent_writes_that_have_left_the_lo
     BOOST_REQUIRE(driver_of(*s.hub).log().floor().covers(wrong));
     s.revert_beside_two_offers(wrong);
     s.expect_twins();
+}
+
+BOOST_AUTO_TEST_CASE(a_copy_that_was_taken_back_is_not_reverted_or_restored_beside_the_other) {
+    office_and_shop s("");
+    s.add_in(s.hub, "", 30);
+    s.meet();
+    s.cut("hub", "shop");
+    std::map<replica_id, dot> copies;
+    version_vector apart;
+    for (host* at : {&s.hub, &s.shop}) {
+        undo_stack edits(**at);
+        must_be(edits.transact("Delete", [](transaction& t) { return t.remove("n"); }));
+        const dot copy = must_be(edits.undo()).change.id();
+        copies[copy.replica] = copy;
+        s.run_ms(1'000);
+        apart.join(must_be((*at)->status()).vector);
+    }
+    s.meet();
+    s.run_ms(5'000);
+    const auto refused = s.revert_in(s.hub, "", {.all = true, .to = {to_string(apart)}});
+    BOOST_TEST((!refused && refused.error().detail.contains("concurrent copies")));
+    must_be(s.revert_in(s.hub, "", {.change = to_string(copies.rbegin()->second), .force = true}));
+    BOOST_TEST(s.count_in(s.hub, "") == 30);
+}
+
+BOOST_AUTO_TEST_CASE(keys_come_back_from_any_chunk_of_a_snapshot) {
+    office_and_shop s("");
+    const std::string long_text(50'000, 'x');
+    for (int at = 10; at < 40; ++at) {
+        for (const char* name : {"a", "b"})
+            must_be(s.hub->map("k" + std::to_string(at)).put(name, long_text));
+    }
+    must_be(s.answer<snapshot_info>([&](auto done) { s.hub->snapshot(done); }));
+    auto is_whole = [&](const std::string& key) {
+        return must_be(s.hub->map(key).get<std::string>("a")) == long_text &&
+               must_be(s.hub->map(key).get<std::string>("b")) == long_text;
+    };
+    const std::string then = to_string(must_be(s.hub->status()).vector);
+    for (int at = 10; at < 40; ++at) must_be(s.hub->remove("k" + std::to_string(at)));
+    for (int at = 10; at < 30; ++at) {
+        must_be(s.revert_in(s.hub, "", {.keys = {"k" + std::to_string(at)}, .to = {then}}));
+    }
+    must_be(s.revert_in(s.hub, "", {.prefixes = {"k3"}, .to = {then}}));
+    for (int at = 10; at < 40; ++at) BOOST_TEST(is_whole("k" + std::to_string(at)));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
