@@ -59,6 +59,7 @@ private:
         if (!area) return;
         for (const auto& [name, answer] : heard.answers) {
             if (answer && answer->applied.covers(own_)) awaited_[name] = answer->applied;
+            if (!answer) refusals_.try_emplace(name, answer.error().detail);
         }
         sessions_ = std::move(heard.lease);
         delayed_.add(area->now().after_ms(holder_pause_ms), [this] { look(); });
@@ -68,13 +69,17 @@ private:
         area.let_go(this);
         if (awaited_.empty()) return done_({});
         std::vector<std::string> names;
-        for (const auto& one : awaited_) names.push_back(one.first);
+        for (const auto& [name, had] : awaited_) {
+            const auto why = refusals_.find(name);
+            names.push_back("'" + name + "'" +
+                            (why == refusals_.end() ? "" : " (" + why->second + ")"));
+        }
         done_(fail(errc::unreachable,
                    fmt::format("nothing was written: this revert changes counters, texts or lists, "
-                               "and is not in sync with '{}'. "
+                               "and is not in sync with {}. "
                                "An undo or a revert there would count twice. Run it again when "
                                "they are linked with this member, or give --force",
-                               fmt::join(names, "', '"))));
+                               fmt::join(names, ", "))));
     }
 
     std::weak_ptr<engine_port> area_;
@@ -83,6 +88,7 @@ private:
     std::function<void(const result<void>&)> done_;
     // By name: what it had when it was found to have `own_`.
     std::map<std::string, std::optional<version_vector>> awaited_;
+    std::map<std::string, std::string> refusals_; // why a member could not be asked at first
     detour_lease sessions_;
     delayed_steps delayed_;
 };

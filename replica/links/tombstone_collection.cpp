@@ -138,6 +138,7 @@ void tombstone_collection::remove_notes(const map_store& all, const writing_devi
     const bool is_overdue = age_ms(std::get<hlc>(ripe.front())) > asking_pause_ms_min;
     if (!have_holders_answered([&](const session& s) { hear(s, at_holders); }, !is_overdue)) {
         notes_await_holders_ = is_overdue;
+        has_unseen_step_ = !is_overdue;
         return;
     }
     std::erase_if(ripe, [&](const auto& one) { return !at_holders.covers(std::get<dot>(one)); });

@@ -195,6 +195,8 @@ bool disk_claim::add(disk_use what, std::uint64_t size) {
         return false;
     }
     size_ += size;
+    // Until it is counted again.
+    if (what == disk_use::growth && of_->keeps_snapshot_room_) of_->snapshot_bytes_ += size;
     if (what == disk_use::snapshot || what == disk_use::area_snapshot) {
         snapshot_bytes_ += size;
         of_->snapshots_claimed_ += size;

@@ -134,7 +134,8 @@ class SmallVolume(Case):
         node = self.open(14 << 20, "--snapshot-log-bytes", "0")
         batches = [readings(first, 40) for first in range(0, 2_000, 40)]
         taken = next(n for n, batch in enumerate(batches) if node.ops(*batch)[0] != 200)
-        self.assertLess(taken * 40 * READING_BYTES, 0.485 * (14 << 20))
+        advice = eventually("advice", lambda: re.search("delete about .*", disk_check(node)["output"]))
+        self.assertNotIn("so that a new snapshot fits", advice[0])
         self.assertEqual(node.ops(*deletions(0, taken * 8))[0], 200)
         eventually("room", lambda: node.ops(*readings(20_000, 40))[0] == 200)
 

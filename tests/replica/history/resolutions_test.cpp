@@ -128,8 +128,9 @@ BOOST_AUTO_TEST_CASE(a_late_resolution_of_a_counter_says_the_number_given) {
     conflict seen = p.a.only().what;
     p.a.writes([&](transaction& t) { return t.resolve(seen, {.content = 90, .who = "Ada"}); });
     p.b.writes([&](transaction& t) { return t.resolve(seen, {.content = 80, .who = "Bob"}); });
-    p.sync();
-    const audit_entry& late = late_at(p.a);
+    exchange({&p.a, &p.b});
+    const audit_entry late = late_at(p.a);
+    p.sync(); // their claims
     BOOST_TEST(to_string(late.siblings.front().content->content) == "80");
     BOOST_TEST(shown(late.result) == "170");
 }
@@ -474,7 +475,7 @@ BOOST_AUTO_TEST_CASE(what_is_too_large_to_be_written_again_is_not_taken) {
     BOOST_TEST(p.a.all().empty());
 }
 
-// Neither takes back what the other chose, so what is read is beyond the bound again, and waits.
+// They chose different numbers, so neither is taken back, and the two copies wait.
 BOOST_AUTO_TEST_CASE(two_people_who_settle_a_counter_at_once_get_the_sum_of_both) {
     for (type_kind kind : {type_kind::counter, type_kind::grow_counter}) {
         rule seats{"seats", {}, kind, {}};
@@ -501,10 +502,11 @@ BOOST_AUTO_TEST_CASE(two_people_who_settle_a_counter_at_once_get_the_sum_of_both
         BOOST_TEST(p.a.all().empty());
         p.b.writes([&](transaction& t) { return t.resolve(seen, {.content = 90, .who = "Bob"}); });
         BOOST_TEST(read(p.b) == 90);
-        p.sync();
+        exchange({&p.a, &p.b});
+        p.sync(); // their claims
         BOOST_TEST(read(p.a) == 190);
         seen = p.a.only().what;
-        BOOST_TEST((seen.kind == conflict_kind::bound));
+        BOOST_TEST(p.a.only().is_of_copies());
         p.a.writes([&](transaction& t) { return t.resolve(seen, {.content = 95, .who = "Ada"}); });
         p.sync();
         BOOST_TEST(read(p.b) == 95);
