@@ -124,8 +124,12 @@ result<neighbour_link> detour_routes::next(const core& common, const detour_open
     const session* over = link_with(common, asked.to);
     if (came_by == nullptr) {
         if (auto free = check_unpaused(common, asked.to); !free) return fail(free.error());
-        if (over == nullptr && (member_named(common, asked.to) != asked.to ||
-                                (!is_call && !may_be_relayed(common, asked.to))))
+        // Without a list, a partial member may know another one only by its changes.
+        const auto is_known = [&] {
+            return member_named(common, asked.to) == asked.to ||
+                   std::ranges::contains(common.links.expiry.distant_members(), asked.to);
+        };
+        if (over == nullptr && (!is_known() || (!is_call && !may_be_relayed(common, asked.to))))
             return fail(no_way_to(asked.to));
     } else if (common.basics.options.is_partial()) {
         return fail(errc::unreachable,

@@ -86,10 +86,13 @@ public:
             for (const member_tree& one : before->parts) old.emplace(one.name, &one);
         }
         member_tree none = absent_member();
-        for (const member_tree& one : after.parts) {
-            auto was = old.extract(one.name);
-            none.name = one.name;
-            write_field(was ? was.mapped() : before == nullptr ? nullptr : &none, one);
+        std::vector<const member_tree*> sorted; // whatever order the container has
+        for (const member_tree& one : after.parts) sorted.push_back(&one);
+        if (after.what == form::dictionary) std::ranges::sort(sorted, {}, &member_tree::name);
+        for (const member_tree* one : sorted) {
+            auto was = old.extract(one->name);
+            none.name = one->name;
+            write_field(was ? was.mapped() : before == nullptr ? nullptr : &none, *one);
         }
         for (const auto& [name, was] : old) {
             if (was != nullptr) check_seen(*was, false);

@@ -234,7 +234,7 @@ BOOST_AUTO_TEST_CASE(typing_that_somebody_else_has_written_again_is_reported) {
     BOOST_TEST((edits.undo()->kept == kept_list{{{"part", "note"}, why::removed}}));
 }
 
-BOOST_AUTO_TEST_CASE(two_undos_of_one_removal_double_its_counters_and_texts) {
+BOOST_AUTO_TEST_CASE(two_undos_of_one_removal_bring_it_back_once) {
     a->map("part").counter("uses").increment(3).value();
     a->map("part").text("note").append("ab").value();
     sync();
@@ -244,8 +244,8 @@ BOOST_AUTO_TEST_CASE(two_undos_of_one_removal_double_its_counters_and_texts) {
         one->undo().value();
     }
     sync();
-    BOOST_TEST((x() == 0 && a->map("part").counter("uses").read() == 6 &&
-                a->map("part").text("note").str() == "abab"));
+    BOOST_TEST((x() == 0 && a->map("part").counter("uses").read() == 3 &&
+                a->map("part").text("note").str() == "ab"));
 }
 
 BOOST_AUTO_TEST_CASE(an_increment_is_subtracted_unless_somebody_has_replaced_it) {
