@@ -60,8 +60,7 @@ call edit_in(list_handle<value> list) {
 
 auto orders_in(const setting& in) {
     auto all = in.r.documents<order>("order:");
-    for (std::size_t at = 0; at < in.size; ++at)
-        WEFT_CHECK(all.put(order_key(at), {.customer = "Ada"}));
+    for (std::size_t at = 0; at < in.size; ++at) WEFT_CHECK(all.put(order_key(at), order()));
     return all;
 }
 
