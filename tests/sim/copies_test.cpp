@@ -1,3 +1,4 @@
+#include "base/reserved_key.hpp"
 #include "replica/api/area_move.hpp"
 #include "replica/state/copy_notes.hpp"
 #include "replica/undo/undo_stack.hpp"
@@ -178,6 +179,43 @@ BOOST_AUTO_TEST_CASE(notes_go_although_the_first_member_is_read_only) {
     write_job();
     delete_and_undo(hub);
     wait_until([&] { return !has_notes(hub); }, 120'000);
+}
+
+BOOST_AUTO_TEST_CASE(damaged_notes_of_a_device_stop_no_member) {
+    host& tablet = open_device("tablet", {.write = {"work"}}, {"sim:hub-door"});
+    write_job();
+    cut("tablet", "hub");
+    delete_and_undo(hub);
+    byte_writer honest;
+    honest.varint(0); // it has seen no note
+    for (const auto& [name, kind] :
+         {std::pair("minutes", type_kind::counter), std::pair("notes", type_kind::text)})
+        encode_copied_part(honest, std::array<std::string_view, 2>{"job", name}, {kind},
+                           {0, 6, 30, 30});
+    random_generator dice(seeds::unit);
+    replica area = work(tablet);
+    for (int left = 300; left > 0; --left) {
+        bytes note(honest.view().begin(), honest.view().end());
+        note[dice.below(note.size())] = static_cast<std::byte>(dice.below(256));
+        if (dice.chance(0.2)) note.resize(dice.below(note.size()));
+        BOOST_REQUIRE(driver_of(area).with_open_core([&](core& c) {
+            return c.data.changes.make(tablet.wall_ms(), [&] {
+                const std::string name =
+                    to_string(dot{c.data.ids.id(), c.data.history.own().next_counter()});
+                auto done =
+                    c.data.changes.write_reserved(copies_key, {{name}, value::of_bytes(note)});
+                const std::string claim = name + "/" + std::to_string(dice.below(60));
+                return done ? c.data.changes.write_reserved(copies_key,
+                                                            {{claim}, value(dice.between(-1, 5))})
+                            : done;
+            });
+        }));
+    }
+    heal();
+    run_ms(60'000);
+    expect_equal();
+    BOOST_TEST(minutes_at(other) == 30);
+    BOOST_TEST(notes_at(other) == "Leaks.");
 }
 
 BOOST_AUTO_TEST_CASE(a_person_may_give_another_text) {
