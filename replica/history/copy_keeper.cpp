@@ -320,7 +320,8 @@ result<void> copy_keeper::settle(const conflict& seen, const resolution& how) {
                 operation_on(path, seen.type, action::insert, value::of_bytes(insertion.view())));
     }
     // The objects of a list are not written again.
-    return done ? note(std::array{copied_object{seen.path, seen.type, 0}}) : done;
+    const copied_object anew{seen.path, seen.type, 0};
+    return done ? note({&anew, 1}) : done;
 }
 
 result<void> copy_keeper::write_items_anew(const place& where) {

@@ -19,7 +19,8 @@ struct read_scope::pinned {
     std::map<std::string, std::shared_ptr<const keyspace>, std::less<>> older;
 };
 
-void read_scope::enter() { outer_ = std::exchange(innermost_scope(), this); }
+// Inlined, GCC takes the address for one that outlives the scope: it does not see `leave`.
+[[gnu::noinline]] void read_scope::enter() { outer_ = std::exchange(innermost_scope(), this); }
 
 void read_scope::leave() {
     innermost_scope() = outer_;
