@@ -199,7 +199,7 @@ BOOST_AUTO_TEST_CASE(damaged_notes_of_a_device_stop_no_member) {
         note[dice.below(note.size())] = static_cast<std::byte>(dice.below(256));
         if (dice.chance(0.2)) note.resize(dice.below(note.size()));
         BOOST_REQUIRE(driver_of(area).with_open_core([&](core& c) {
-            return c.data.changes.make(tablet.wall_ms(), [&] {
+            return c.data.changes.make(tablet->wall_ms(), [&] {
                 const std::string name =
                     to_string(dot{c.data.ids.id(), c.data.history.own().next_counter()});
                 auto done =
