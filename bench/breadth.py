@@ -159,9 +159,10 @@ def measure(place: str, some: list[dict[str, Any]]) -> Iterator[tuple[str, float
 def main() -> None:
     times: dict[str, list[float]] = {}
     baselines = {}
-    for line in subprocess.check_output([BUILD / "bench/bench_breadth"], text=True).splitlines():
-        name, _, took, baselines[name] = line.split("\t")
-        times.setdefault(name, []).append(float(took))
+    for program in ([f"{BUILD}/bench/bench_breadth"], ["node", "bench/peers/breadth.js"]):
+        for line in subprocess.check_output(program, text=True).splitlines():
+            name, _, took, baselines[name] = line.split("\t")
+            times.setdefault(name, []).append(float(took))
     everything = records()
     for some in (everything[:100], everything):
         with tempfile.TemporaryDirectory() as folder:

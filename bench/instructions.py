@@ -20,6 +20,7 @@ MORE_MAX = 0.03
 # Rows of bench_breadth that take at most twice the instructions beside thirty times the data; or twice those of
 # another row, if one is named.
 SMALL_REQUESTS = {"edit in a list of maps, after a move": "", "move in a list of maps": "",
+                  "format of a word": "", "format of a word, with a subscriber": "",
                   "write among subscribers of other keys": "", "C: first field of a map": "", "C: size of a map": "",
                   "update of one element": "get of a record with a long list",
                   "update of one entry": "get of a record with a long dictionary"}

@@ -91,6 +91,14 @@ text_handle long_text(const setting& in) {
     return in.r.text("t");
 }
 
+call format_of_a_word(const setting& in) {
+    call out = [text = long_text(in), turn = 0](std::size_t at) mutable {
+        WEFT_CHECK(text.format(at * 6, 5, "size", ++turn));
+    };
+    for (std::size_t at = 0; at < in.size; at += 10) out(at);
+    return out;
+}
+
 // It has a counter and a text, so a copy of it leaves a note.
 void put_job(transaction& t, std::size_t at) {
     map_handle job = t.map(order_key(at));
@@ -144,7 +152,8 @@ std::vector<row> rows() {
              return [list = list_of_maps(in, false), size = in.size](std::size_t at) mutable {
                  WEFT_CHECK(list.move(at, (at * 31 + 7) % size));
              };
-         }},
+         },
+         "Loro: move in a list of maps"},
         {"get of a record with a long list",
          [](const setting& in) -> call {
              return [map = long_order(in)](std::size_t) { WEFT_CHECK(map.get<order>().value()); };
@@ -212,11 +221,11 @@ std::vector<row> rows() {
                  WEFT_CHECK(text.insert(at, "x"));
              };
          }},
-        {"format of a word",
-         [](const setting& in) -> call {
-             return [text = long_text(in), turn = 0](std::size_t at) mutable {
-                 WEFT_CHECK(text.format(at * 6, 5, "size", ++turn));
-             };
+        {"format of a word", format_of_a_word, "Loro: format of a word"},
+        {"format of a word, with a subscriber",
+         [](const setting& in) {
+             WEFT_CHECK(in.r.subscribe_key("t", [](const change_event&) {}));
+             return format_of_a_word(in);
          }},
         {"score in a sorted set",
          [](const setting& in) -> call {

@@ -18,13 +18,6 @@ value head_of(format_mark::role what, const pair_name& pair, std::string_view at
     return value::of_bytes(out.view());
 }
 
-// Calls `visit(item, mark, position)` for the marks that are neither deleted nor malformed.
-void for_each_format_mark(const sequence& items, auto visit) {
-    items.for_each_mark([&](item_id item, std::span<const value> values, std::uint32_t position) {
-        if (const auto mark = format_mark::of(values)) visit(item, *mark, position);
-    });
-}
-
 result<void> insert_paired(sequence_target& to, sequence::gap where, value head, value content) {
     const std::array both{std::move(head), std::move(content)};
     return to.insert({.first = {},
@@ -78,28 +71,13 @@ result<void> write_format_pair(sequence_target& to, std::uint32_t first, std::ui
                                std::string_view attribute, const value& content) {
     if (!is_utf8(attribute))
         return fail(errc::invalid_argument, "the name of a format is not UTF-8");
-    open_formats open;
-    std::uint64_t highest = 0;
-    std::uint32_t compared = first; // the letters in front of it
-    bool differs = false;
-    const auto compare_upto = [&](std::uint32_t position) {
-        position = std::min(position, end);
-        if (position <= compared) return;
-        differs = differs || open.value_of(attribute) != content;
-        compared = position;
-    };
-    for_each_format_mark(to.items(), [&](item_id, const format_mark& mark, std::uint32_t position) {
-        if (mark.attribute != attribute) return;
-        highest = std::max(highest, mark.pair.rank);
-        compare_upto(position);
-        if (position < end && !differs) open.pass(mark);
-    });
-    compare_upto(end);
-    if (!differs) return {};
+    const auto highest =
+        to.items().formats().rank_to_exceed(to.items(), first, end, attribute, content);
+    if (!highest) return {};
 
     // The end comes first, and an undo takes it last: alone, it shows nothing. Each mark is the outermost
     // on its side, so the pair also covers what others type at the ends of the part.
-    const pair_name name{highest + (highest < UINT64_MAX ? 1 : 0),
+    const pair_name name{*highest + (*highest < UINT64_MAX ? 1 : 0),
                          {to.author(), to.items().next_clock(to.author())}};
     auto ended = insert_paired(to, to.items().gap_in_front_of(end),
                                head_of(format_mark::role::ends, name, attribute), value());
@@ -161,21 +139,6 @@ std::vector<shown_change> shown_by(const sequence& items, std::span<const item_i
         }
     });
     show_upto(items.size().points);
-    return out;
-}
-
-text_attributes formats_beginning_at(const sequence& items, std::uint32_t position) {
-    open_formats open;
-    std::map<std::string_view, value> in_front;
-    for_each_format_mark(items, [&](item_id, const format_mark& mark, std::uint32_t at) {
-        if (at == position) in_front.try_emplace(mark.attribute, open.value_of(mark.attribute));
-        if (at <= position) open.pass(mark);
-    });
-    text_attributes out;
-    for (const auto& [attribute, content] : in_front) {
-        if (const value& now = open.value_of(attribute); now != content)
-            out.emplace(attribute, now);
-    }
     return out;
 }
 

@@ -36,6 +36,13 @@ struct format_mark {
     [[nodiscard]] static std::optional<format_mark> of(std::span<const value> values);
 };
 
+// Calls `visit(item, mark, position)` for the marks that are neither deleted nor malformed.
+void for_each_format_mark(const sequence& items, auto visit) {
+    items.for_each_mark([&](item_id item, std::span<const value> values, std::uint32_t position) {
+        if (const auto mark = format_mark::of(values)) visit(item, *mark, position);
+    });
+}
+
 // The formats in force at one place, during a walk through a text from its beginning.
 class open_formats {
 public:
@@ -66,7 +73,5 @@ enum class marks_change : std::uint8_t { came, go };
 // What that changes for readers. `marks` are sorted, and not deleted. O(runs).
 [[nodiscard]] std::vector<shown_change> shown_by(const sequence& items,
                                                  std::span<const item_id> marks, marks_change how);
-// The attributes in which the code point at `position` differs from the one in front of it. O(runs).
-[[nodiscard]] text_attributes formats_beginning_at(const sequence& items, std::uint32_t position);
 
 } // namespace weft

@@ -263,7 +263,10 @@ void sequence::remove(std::uint32_t number) {
     pages[page].erase(place);
     if (pages[page].empty() && pages.size() > 1) pages.erase(page);
     order_.erase(order_.of(number));
-    marks_ -= gone.kind == item_kind::mark ? 1 : 0;
+    if (gone.kind == item_kind::mark) {
+        --marks_;
+        formats_.drop();
+    }
     free_.push_back(number);
     last_found_.set(none);
     typed_ = none;
@@ -372,7 +375,6 @@ void sequence::write(const item_run& what, std::uint32_t in_front_of) {
         fresh.at = static_cast<std::uint32_t>(by.values.size());
         fresh.bytes = static_cast<std::uint32_t>(what.values.size());
         if (what.kind == item_kind::element) moved_.add(what.first, what.values, what.deleted);
-        has_paired_marks_ = has_paired_marks_ || what.is_paired_mark();
         append_to(by.values, what.values);
         typed_ = add(fresh, in_front_of);
     } else {
@@ -393,6 +395,7 @@ void sequence::write(const item_run& what, std::uint32_t in_front_of) {
     live_bytes_ += what.text.size() + bytes_of(what.values);
     std::uint32_t& next_clock = authors_[fresh.author].next;
     next_clock = std::max(next_clock, end);
+    if (what.kind == item_kind::mark) formats_.add(*this, what);
 }
 
 // Makes the run that was written last longer, if `what` belongs behind it.
@@ -524,6 +527,7 @@ void sequence::set_deleted(std::uint32_t number, bool deleted) {
     run_entry& here = runs_[number];
     extent before = here.shown();
     here.deleted = deleted;
+    if (here.kind == item_kind::mark) formats_.drop();
     order_.resize(order_.of(number), here.shown() - before);
 }
 

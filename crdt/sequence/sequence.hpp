@@ -3,6 +3,7 @@
 #include "base/short_vector.hpp"
 #include "base/whole_characters.hpp"
 #include "crdt/sequence/counted_order.hpp"
+#include "crdt/sequence/format_index.hpp"
 #include "crdt/sequence/item_id.hpp"
 #include "crdt/sequence/moved_objects.hpp"
 #include "crdt/value.hpp"
@@ -47,9 +48,6 @@ struct item_run {
         return kind == item_kind::mark && !values.empty() && values[0].as_binary();
     }
 };
-
-// Formatting attributes by name. A null value means that the attribute is not set.
-using text_attributes = std::map<std::string, value>;
 
 // Code points and UTF-16 units of UTF-8 text.
 [[nodiscard]] extent extent_of(std::string_view text);
@@ -116,6 +114,8 @@ public:
     void content_of(const item_range& items, std::string& text, std::vector<value>& elements) const;
     // The visible size in front of an item, which may be deleted. The whole size if the item is not here.
     [[nodiscard]] extent position_of(item_id item) const;
+    // Whether the run of `a` stands in front of the run of `b`. Both items are here.
+    [[nodiscard]] bool precedes(item_id a, item_id b) const;
     // Whether readers see an item, which is here.
     [[nodiscard]] bool is_shown(item_id item) const;
     // What stood behind an item when its run was written.
@@ -132,7 +132,8 @@ public:
     // Whether anything was ever formatted.
     [[nodiscard]] bool has_marks() const { return marks_ > 0; }
     // False if no paired mark was ever here.
-    [[nodiscard]] bool has_paired_marks() const { return has_paired_marks_; }
+    [[nodiscard]] bool has_paired_marks() const { return formats_.is_used(); }
+    [[nodiscard]] const format_index& formats() const { return formats_; }
     // Calls `visit(item, its two values, position in code points)` for the marks that are not deleted, in
     // their order.
     void for_each_mark(
@@ -327,10 +328,10 @@ private:
     short_vector<author_entry, 1> authors_;
     short_vector<std::uint32_t, 2> by_id_; // numbers of authors
     moved_objects moved_;
+    format_index formats_;
     std::uint64_t dead_bytes_ = 0; // memory for the content of deleted items
     std::uint64_t live_bytes_ = 0; // memory for the content of the other items
     std::uint32_t marks_ = 0;      // how many runs of marks there are, deleted ones too
-    bool has_paired_marks_ = false;
     // Lets typing continue without a search. `typed_` is the run that was written last, or `none`. It is set
     // only while the item behind that run is its `before`, and no other run has been added, removed or
     // changed. `typed_at_` is its place in `order_`, and `typed_end_` the visible position of its end.

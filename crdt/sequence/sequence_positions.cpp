@@ -186,6 +186,10 @@ extent sequence::position_of(item_id item) const {
     return out += {at.points, at.units};
 }
 
+bool sequence::precedes(item_id a, item_id b) const {
+    return order_.precedes(order_.of(run_with(refer(a))), order_.of(run_with(refer(b))));
+}
+
 bool sequence::is_shown(item_id item) const {
     std::uint32_t number = run_with(refer(item));
     return number != none && runs_[number].shown().units > 0;

@@ -125,7 +125,7 @@ void sequence_store::insert_items(const insertion& what, author_id by, sequence_
         add(body_->order, hash_of_mark(run.first, run.values));
         if (body_->items.has_paired_marks()) {
             if (!effect.is_wanted) return effect.changes.reset();
-            shown = shown_by(body_->items, {&run.first, 1}, marks_change::came);
+            shown = body_->items.formats().effect_of(body_->items, run.first);
         } else if (std::uint32_t points = body_->items.reach_of(run.first).points; points > 0) {
             shown.push_back({body_->items.position_of(run.first).points,
                              0,
@@ -144,7 +144,7 @@ void sequence_store::insert_items(const insertion& what, author_id by, sequence_
     shown.push_back({position, 0, count, 0, body_->items.formatted_anew(run.first)});
     if (shown.back().attributes.empty() || !body_->items.has_paired_marks()) return;
     if (!effect.is_wanted) return effect.changes.reset();
-    shown.back().attributes = formats_beginning_at(body_->items, position);
+    shown.back().attributes = body_->items.formats().beginning_at(body_->items, position);
 }
 
 void sequence_store::erase(const std::vector<item_range>& what, sequence_undo* undo,

@@ -29,7 +29,7 @@ struct shown_change {
 
 // The visible effect of the last operation on a text or list.
 struct shown_effect {
-    // Finding the effect of a paired mark takes a pass over the text, so it is left out unless it is wanted.
+    // The effect of a paired mark may take a pass over the text, so it is left out unless it is wanted.
     bool is_wanted = true;
     // Nothing if it was left out, or cannot be given in order.
     std::optional<std::vector<shown_change>> changes = {};

@@ -13,6 +13,7 @@
 #include "crdt/sequence/anchor_text.cpp"
 #include "crdt/sequence/edit_history.cpp"
 #include "crdt/sequence/format_change.cpp"
+#include "crdt/sequence/format_index.cpp"
 #include "crdt/sequence/format_marks.cpp"
 #include "crdt/sequence/recorded_edit.cpp"
 #include "crdt/sequence/successor_table.cpp"

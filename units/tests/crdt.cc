@@ -13,6 +13,7 @@
 #include "tests/crdt/sequence_test.cpp"
 #include "tests/crdt/set_test.cpp"
 #include "tests/crdt/value_test.cpp"
+#include "tests/crdt/format_index_test.cpp"
 #include "tests/crdt/formats_test.cpp"
 #include "tests/crdt/paired_marks_test.cpp"
 #include "tests/crdt/tree_test.cpp"
