@@ -17,37 +17,47 @@ RECORD = pathlib.Path("bench/instructions.json")
 OPERATIONS = ["write", "read", "remote change", "INCR", "SADD", "HSET", "SET", "put record", "update record",
               "frozen read", "state transfer", "get order", "update order", "packed get order", "packed update order"]
 MORE_MAX = 0.03
-# Rows of bench_breadth that take at most twice the instructions beside thirty times the data; or twice those of
-# another row, if one is named.
-SMALL_REQUESTS = {"edit in a list of maps, after a move": "", "move in a list of maps": "",
-                  "format of a word": "", "format of a word, with a subscriber": "",
-                  "write among subscribers of other keys": "", "C: first field of a map": "", "C: size of a map": "",
-                  "update of one element": "get of a record with a long list",
-                  "update of one entry": "get of a record with a long dictionary"}
+# Rows of bench_breadth that take at most twice the instructions beside thirty times the data.
+SMALL_REQUESTS = ["edit in a list of maps, after a move", "move in a list of maps", "format of a word",
+                  "format of a word, with a subscriber", "write among subscribers of other keys",
+                  "update, until a live result shows it", "C: first field of a map", "C: size of a map"]
+Work = tuple[str, ...]  # a row of bench_breadth and its size, or an operation of counted_work
+# Work, and how many times the instructions of which other work it may take.
+BOUNDS: list[tuple[Work, float, Work]] = [
+    *(((name, "3000"), 2, (name, "100")) for name in SMALL_REQUESTS),
+    (("update of one element", "3000"), 2, ("get of a record with a long list", "3000")),
+    (("update of one entry", "3000"), 2, ("get of a record with a long dictionary", "3000")),
+    (("dry revert of a change of one key", "3000"), 0.4, ("dry revert of a change of keys all over the store", "3000")),
+    (("APPEND",), 1.2, ("SETRANGE",))]
+ON_OTHER_THREADS = ("update, until", "dry revert")  # how the names of such rows begin
 
 
 def count(name: str, *size: str) -> int:
     profile = BUILD / f"bench/callgrind.{'_'.join((*name.split(), *size))}"
     program = BUILD / ("bench/bench_breadth" if size else "bench/counted_work")
-    done = subprocess.run(["valgrind", "--tool=callgrind", f"--callgrind-out-file={profile}",
-                           "--toggle-collect=*::counted(*", str(program), name, *size],
-                          capture_output=True, text=True)
-    collected = int(done.stderr.split("Collected :")[1].split()[0]) if done.returncode == 0 else 0
+    options = ["--toggle-collect=*::counted(*"]
+    if all_threads := name.startswith(ON_OTHER_THREADS):
+        options = [f"--{when}=(anonymous namespace)::counted(std::function<void ()> const&)"
+                   for when in ("zero-before", "dump-after")]
+    done = subprocess.run(["valgrind", "--tool=callgrind", f"--callgrind-out-file={profile}", *options,
+                           str(program), name, *size], capture_output=True, text=True)
+    counts = pathlib.Path(f"{profile}.1") if all_threads else profile
+    collected = int(counts.read_text().split("totals:")[1]) if done.returncode == 0 else 0
     if collected == 0:
         raise SystemExit(f"{name}: nothing was counted\n{done.stdout}{done.stderr}")
     return collected // int(done.stdout)
 
 
-def stays_small(name: str) -> bool:
-    baseline = count(SMALL_REQUESTS[name], "3000") if SMALL_REQUESTS[name] else count(name, "100")
-    large = count(name, "3000")
-    print(f"{name:40} {large:8}, beside {baseline:8}" + ("" if large <= 2 * baseline else ": too many"))
-    return large <= 2 * baseline
+def stays_small(bound: tuple[Work, float, Work]) -> bool:
+    work, times, other = bound
+    own, baseline = count(*work), count(*other)
+    print(f"{work[0]:40} {own:9}, beside {baseline:9}" + ("" if own <= times * baseline else ": too many"))
+    return own <= times * baseline
 
 
 def main() -> int:
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        if not all(list(pool.map(stays_small, SMALL_REQUESTS))):
+        if not all(list(pool.map(stays_small, BOUNDS))):
             return 1
     command = json.loads((BUILD / "compile_commands.json").read_text())[0]["command"].split(" -")[0].split()
     version = subprocess.run([*command, "-v"], capture_output=True, text=True, check=True).stderr

@@ -4,6 +4,7 @@
 #include "base/check.hpp"
 #include "base/random.hpp"
 #include "bench/support/orders.hpp"
+#include "recovery/archive/revert.hpp"
 #include "recovery/open_replica.hpp"
 #include "replica/api/area_move.hpp"
 #include "replica/undo/undo_stack.hpp"
@@ -13,6 +14,7 @@
 #include <atomic>
 #include <chrono>
 #include <filesystem>
+#include <thread>
 #include <weft/weft.h>
 
 using namespace weft;
@@ -36,6 +38,8 @@ struct row {
     std::string name;
     std::function<call(const setting&)> prepare;
     std::string baseline = {}; // another row at the same size; else this one at the small size
+    std::chrono::milliseconds pause = {}; // before each call, and not timed
+    int counted_calls = 50;
 };
 
 void each_of(const setting& in, const std::function<void(transaction&, std::size_t)>& write) {
@@ -124,6 +128,19 @@ call move_and_back(const setting& in) {
     };
 }
 
+call dry_revert(const setting& in, std::size_t keys) {
+    const setting many{in.r, in.size * 10, in.folder};
+    each_of(many, [](transaction& t, std::size_t at) { (void)t.map(order_key(at)).put("n", 0); });
+    WEFT_CHECK(in.r.snapshot());
+    const auto wrong = in.r.transact([&](transaction& t) {
+        for (std::size_t at = 0; at < keys; ++at)
+            (void)t.map(order_key(at * many.size / keys)).put("n", 1);
+    });
+    return [&r = in.r, keys, change = to_string(wrong.value().id())](std::size_t) {
+        WEFT_CHECK(revert(r, {.dry_run = true, .change = change}).value().keys == keys);
+    };
+}
+
 call in_c(const setting& in, void (*ask)(weft_replica*, weft_names, std::size_t)) {
     weft_replica* opened = nullptr;
     weft_batch* batch = nullptr;
@@ -204,7 +221,18 @@ std::vector<row> rows() {
                  update(at);
                  shown->wait(before);
              };
-         }},
+         },
+         "", std::chrono::milliseconds(12)}, // changes that follow each other sooner are gathered
+        {"dry revert of a change of keys all over the store",
+         [](const setting& in) { return dry_revert(in, 100); },
+         "dry revert of a change of keys all over the store",
+         {},
+         3},
+        {"dry revert of a change of one key",
+         [](const setting& in) { return dry_revert(in, 1); },
+         "dry revert of a change of keys all over the store",
+         {},
+         3},
         {"write among subscribers of other keys",
          [](const setting& in) -> call {
              for (std::size_t at = 0; at < in.size / 10; ++at)
@@ -269,20 +297,20 @@ double measure(const row& what, std::size_t size, bool is_counted) {
         const call one = what.prepare({*member, size, folder});
         random_generator random(1);
         one(0);
-        constexpr int counted_calls = 50;
         if (is_counted) {
             counted([&] {
-                for (int left = counted_calls; left > 0; --left) one(random.below(size));
+                for (int left = what.counted_calls; left > 0; --left) one(random.below(size));
             });
-            rounds.push_back(counted_calls);
+            rounds.push_back(what.counted_calls);
         }
         while (!is_counted && rounds.size() < 7) {
-            const auto began = std::chrono::steady_clock::now();
             std::chrono::duration<double, std::micro> took{};
             int calls = 0;
-            for (; calls < 500 && took.count() < 50'000; ++calls) {
+            for (; calls < 500 && (took + calls * what.pause).count() < 50'000; ++calls) {
+                std::this_thread::sleep_for(what.pause);
+                const auto began = std::chrono::steady_clock::now();
                 one(random.below(size));
-                took = std::chrono::steady_clock::now() - began;
+                took += std::chrono::steady_clock::now() - began;
             }
             rounds.push_back(took.count() / calls);
         }

@@ -122,8 +122,7 @@ void whole_state(sim::simulation& world, replica& member, bool transfers) {
 }
 
 // Pipelines of 16, from their bytes to the answers.
-void redis_commands(sim::simulation& world, replica& a, std::string_view pattern) {
-    const std::vector<std::string> requests = random_names(pattern);
+void redis_commands(sim::simulation& world, replica& a, const std::vector<std::string>& requests) {
     auto drop = [](const std::function<void()>&) {};
     redis_hub hub(a, {}, {drop, drop, drop, drop}, 1);
     WEFT_CHECK(hub.prepare_area());
@@ -140,8 +139,15 @@ void redis_commands(sim::simulation& world, replica& a, std::string_view pattern
     };
     ask();
     world.run_ms(5'000);
-    counted(ask);
+    counted(ask, requests.size());
     session->end();
+}
+
+// Each pipeline sets a long binary value, and then has that request.
+std::vector<std::string> on_a_long_value(const std::string& request) {
+    std::vector<std::string> out(16, request);
+    out[0] = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$50000\r\n" + std::string(50'000, '\xff') + "\r\n";
+    return out;
 }
 
 } // namespace
@@ -169,8 +175,14 @@ int main(int argc, char** argv) try {
         orders_in_use(world, *a, what == "update order");
     } else if (what == "frozen read" || what == "state transfer") {
         whole_state(world, *a, what == "state transfer");
+    } else if (what == "APPEND") {
+        redis_commands(world, *a, on_a_long_value("*3\r\n$6\r\nAPPEND\r\n$1\r\nk\r\n$1\r\nx\r\n"));
+    } else if (what == "SETRANGE") {
+        redis_commands(
+            world, *a,
+            on_a_long_value("*4\r\n$8\r\nSETRANGE\r\n$1\r\nk\r\n$1\r\n9\r\n$1\r\nx\r\n"));
     } else {
-        redis_commands(world, *a, commands.at(what));
+        redis_commands(world, *a, random_names(commands.at(what)));
     }
 } catch (const std::exception& why) {
     std::puts(why.what());
