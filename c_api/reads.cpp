@@ -116,16 +116,67 @@ weft_value range_of_list(value_tree& tree, const found_object& list, std::int64_
     return tree.array(elements, [&](const value& one) { return element_of_list(tree, list, one); });
 }
 
+void refuse_negative(std::int64_t first, std::int64_t end) {
+    if (std::min(first, end) < 0) misuse("only a list counts positions from its end");
+}
+
+// The elements of a list or set, or the fields of a map, at these positions.
+weft_value range_of(value_tree& tree, const untyped_handle& at, std::int64_t first,
+                    std::int64_t end) {
+    weft_value out = tree.text({}, WEFT_ARRAY);
+    visit_known(at, [&](const found_object& one) {
+        if (one.type.kind == type_kind::list)
+            return (void)(out = range_of_list(tree, one, first, end));
+        refuse_negative(first, end);
+        std::vector<weft_value> members;
+        auto take = [&](const value& member) {
+            if (first-- <= 0) members.push_back(tree.scalar(member));
+        };
+        for_each_member(one, "", take, static_cast<std::size_t>(end));
+        out = tree.array(members, std::identity());
+        if (is_set(one.type.kind)) out = named(tree, out, one.type);
+    });
+    return out;
+}
+
 struct listing_handle final : owned {
     static constexpr const char* noun = "listing";
-    listing_handle(frozen_state of, std::string keys)
-        : state(std::move(of)), prefix(std::move(keys)) {}
+    listing_handle(frozen_state of, std::span<const std::string_view> path, std::string keys)
+        : state(std::move(of)), prefix(std::move(keys)) {
+        if (!path.empty()) object = object_place(place_of(state, path));
+    }
+
+    weft_value next(value_tree& tree, std::uint64_t count) {
+        const std::scoped_lock hold(mutex);
+        if (object) {
+            const auto end =
+                taken + static_cast<std::int64_t>(std::min<std::uint64_t>(count, UINT32_MAX));
+            const weft_value out = range_of(tree, *object, taken, end);
+            taken += static_cast<std::int64_t>(out.count);
+            return out;
+        }
+        std::vector<std::string> keys;
+        for_each_shown_key(state.view(), prefix, last, [&](std::string_view key) {
+            if (keys.size() < count) keys.emplace_back(key);
+            return keys.size() < count;
+        });
+        if (!keys.empty()) last = keys.back();
+        return texts_of(tree, keys);
+    }
 
     const frozen_state state;
     const std::string prefix;
-    std::mutex mutex; // for the next
+    std::optional<untyped_handle> object; // else it lists keys
+    std::mutex mutex;                     // for the next two
+    std::int64_t taken = 0;
     std::string last;
 };
+
+std::vector<std::string_view> names_in(weft_names path) {
+    std::vector<std::string_view> out;
+    for (weft_names at = path; at != nullptr && *at != nullptr; ++at) out.emplace_back(*at);
+    return out;
+}
 
 // One read of an area: in this thread's transaction, or alone.
 class reading {
@@ -135,11 +186,7 @@ public:
     }
 
     [[nodiscard]] bool is_of_area() const { return path_ == nullptr || *path_ == nullptr; }
-    [[nodiscard]] place_below place() {
-        std::vector<std::string_view> names;
-        for (weft_names at = path_; at != nullptr && *at != nullptr; ++at) names.emplace_back(*at);
-        return place_of(scope(), names);
-    }
+    [[nodiscard]] place_below place() { return place_of(scope(), names_in(path_)); }
     void visit(const std::function<void(const found_object&)>& visitor) {
         visit_known(object_place(place()), visitor);
     }
@@ -267,43 +314,31 @@ extern "C" weft_code weft_range(weft_replica* replica, weft_names path, int64_t 
         given(out, "out");
         reading read(replica, path);
         *out = hand_out_value([&](value_tree& tree) {
-            std::optional<weft_value> of_list;
-            std::vector<weft_value> members;
+            if (!read.is_of_area()) return range_of(tree, object_place(read.place()), first, end);
+            refuse_negative(first, end);
+            std::vector<std::string> keys;
             std::int64_t at = 0;
-            bool is_there = read.is_of_area();
-            auto take = [&](const value& member) {
-                if (at >= first && at < end) members.push_back(tree.scalar(member));
-                return ++at < end;
-            };
-            if (read.is_of_area()) {
-                read.visit_state([&](const state_view& now) {
-                    for_each_shown_key(now, "", {},
-                                       [&](std::string_view key) { return take(value(key)); });
+            read.visit_state([&](const state_view& now) {
+                for_each_shown_key(now, "", {}, [&](std::string_view key) {
+                    if (at >= first && at < end) keys.emplace_back(key);
+                    return ++at < end;
                 });
-            } else {
-                read.visit([&](const found_object& one) {
-                    is_there = true;
-                    if (one.type.kind == type_kind::list)
-                        return (void)(of_list = range_of_list(tree, one, first, end));
-                    for_each_member(one, "", take,
-                                    static_cast<std::size_t>(std::max<std::int64_t>(end, 0)));
-                });
-            }
-            if (is_there && !of_list && std::min(first, end) < 0)
-                misuse("only a list counts positions from its end");
-            return of_list ? *of_list : tree.array(members, std::identity());
+            });
+            return texts_of(tree, keys);
         });
     });
 }
 
-extern "C" weft_code weft_listing_new(weft_replica* replica, const char* prefix,
+extern "C" weft_code weft_listing_new(weft_replica* replica, weft_names path, const char* prefix,
                                       weft_listing** out) {
     return guarded([&] {
         given(out, "out");
-        given(prefix, "the prefix");
+        const std::vector<std::string_view> names = names_in(path);
+        if (*given(prefix, "the prefix") != 0 && !names.empty())
+            misuse("only a listing of keys takes a prefix");
         frozen_state now = must(replica_call(replica).area().freeze());
         *out = static_cast<weft_listing*>(
-            hand_out(std::make_shared<listing_handle>(std::move(now), prefix)));
+            hand_out(std::make_shared<listing_handle>(std::move(now), names, prefix)));
     });
 }
 
@@ -312,14 +347,7 @@ extern "C" weft_code weft_listing_next(weft_listing* listing, uint64_t count,
     return guarded([&] {
         given(out, "out");
         const auto of = find<listing_handle>(listing);
-        const std::scoped_lock hold(of->mutex);
-        std::vector<std::string> keys;
-        for_each_shown_key(of->state.view(), of->prefix, of->last, [&](std::string_view key) {
-            if (keys.size() < count) keys.emplace_back(key);
-            return keys.size() < count;
-        });
-        if (!keys.empty()) of->last = keys.back();
-        *out = hand_out_value([&](value_tree& tree) { return texts_of(tree, keys); });
+        *out = hand_out_value([&](value_tree& tree) { return of->next(tree, count); });
     });
 }
 

@@ -223,11 +223,13 @@ weft_code weft_keys(weft_replica* replica, weft_names path, const char* prefix,
 // `end`. Only a list finds a position at once, and counts negative ones from its end.
 weft_code weft_range(weft_replica* replica, weft_names path, int64_t first, int64_t end,
                      const weft_value** out);
-// The keys that begin with `prefix` now, to be taken in parts. Not inside a transaction. Free it soon:
-// writers copy what they change while it lives.
+// The same items as they are now, to be taken in parts; of keys, those that begin with `prefix`. Not inside a
+// transaction. Free it soon: writers copy what they change while it lives.
 typedef struct weft_listing weft_listing;
-weft_code weft_listing_new(weft_replica* replica, const char* prefix, weft_listing** out);
-// An array of the next `count` keys. It has fewer at the end.
+weft_code weft_listing_new(weft_replica* replica, weft_names path, const char* prefix,
+                           weft_listing** out);
+// An array of the next `count` items. It has fewer at the end. A map or set walks to its place each time, so
+// let `count` grow.
 weft_code weft_listing_next(weft_listing* listing, uint64_t count, const weft_value** out);
 // Counts the keys, fields, elements or code points. An object that is not there has none.
 weft_code weft_count(weft_replica* replica, weft_names path, uint64_t* out);

@@ -382,13 +382,13 @@ FUNCTION(range, "hnii") {
     return new_value(code, out);
 }
 
-FUNCTION(listing, "ht") {
+FUNCTION(listing, "hnt") {
     weft_listing* out = NULL;
-    weft_code code = SHORT(weft_listing_new(a->handle, a->texts[0], &out));
+    weft_code code = SHORT(weft_listing_new(a->handle, a->names[0], a->texts[0], &out));
     return new_handle(code, out, free_at_once);
 }
 
-FUNCTION(next_keys, "hi") {
+FUNCTION(next_items, "hi") {
     const weft_value* out = NULL;
     weft_code code = SHORT(weft_listing_next(a->handle, (uint64_t)a->numbers[0], &out));
     return new_value(code, out);
@@ -701,7 +701,7 @@ static PyMethodDef functions[] = {
     LISTED(keys),
     LISTED(range),
     LISTED(listing),
-    LISTED(next_keys),
+    LISTED(next_items),
     LISTED(count),
     LISTED(contains),
     LISTED(sql),

@@ -4,13 +4,13 @@ from __future__ import annotations
 import builtins
 import operator
 import sys
-from collections.abc import (ItemsView, Iterable, Iterator, Mapping, MutableMapping, MutableSequence, MutableSet,
-                             Set as AbstractSet, ValuesView)
+from collections.abc import (Callable, ItemsView, Iterable, Iterator, Mapping, MutableMapping, MutableSequence,
+                             MutableSet, Set as AbstractSet, ValuesView)
 from functools import partial
 from typing import Any, NamedTuple, TypeVar
 
 from . import _native
-from ._errors import NotFound, WrongType
+from ._errors import NotFound, NotHereYet, WrongType
 from ._native import peek
 from ._store import (ADD, DELETE, EDIT, END, FORMAT, INCREMENT, INSERT, REMOVE, SET, TYPE, Path, Pending, Store, Write,
                      operation, retention, text_assignment)
@@ -22,6 +22,15 @@ MISSING: Any = object()
 
 def shown(path: Path) -> str:
     return " field ".join(map(repr, path))
+
+
+def _listed(listing: object) -> Iterator[Any]:
+    first = _native.next_items(listing, 4)
+    if len(first) == 4:
+        yield from first
+        first = _native.next_items(listing, -1)
+    del listing  # writers copy what they change while it lives
+    yield from first
 
 
 class Place:
@@ -48,6 +57,15 @@ class Place:
     def _count(self, kind: type) -> int:
         self._check(kind)
         return _native.count(self._store.handle, self._path)
+
+    def _each(self, read_all: Callable[[], Iterable[Any]], prefix: str = "") -> Iterator[Any]:
+        """The items of this moment. It fetches the rest only when the first few are taken."""
+        if not _native.in_transaction():
+            try:
+                return _listed(_native.listing(self._store.handle, self._path, prefix))
+            except NotHereYet:  # this object may be here already
+                pass
+        return iter(read_all())
 
     def __reduce__(self) -> Any:
         raise TypeError(f"a weft.{type(self).__name__} is a live view: copy what its .read() gives")
@@ -216,7 +234,7 @@ class Set(Place, MutableSet[Any]):
             self._check(set)
             for one in _native.range(self._store.handle, self._path, 0, 1):
                 self.discard(one)
-                return frozen(one)
+                return one
             raise KeyError("the set is empty")
 
         return self._store.atomically(take)
@@ -245,7 +263,8 @@ class Set(Place, MutableSet[Any]):
         return _native.contains(self._store.handle, self._path, encode(value))
 
     def __iter__(self) -> Iterator[Any]:
-        return iter(self.read())
+        self._check(set)
+        return self._each(self.read)
 
     def __len__(self) -> int:
         return self._count(set)
@@ -356,7 +375,9 @@ class List(Place, MutableSequence[Any]):
             *((DELETE, self._at(at)) for at in sorted(self._positions(index), reverse=True))))
 
     def __iter__(self) -> Iterator[Any]:
-        return iter(self[:])
+        if peek(self._store.handle, self._path) != ("list", []):
+            return iter(self[:])
+        return map(frozen, self._each(self.read))
 
     def __len__(self) -> int:
         return self._count(list)
@@ -437,13 +458,6 @@ class _Values(ValuesView[Any]):
         return (value for _, value in self._mapping.items())
 
 
-def _listed_keys(listing: object) -> Iterator[str]:
-    yield from _native.next_keys(listing, 4)
-    rest = _native.next_keys(listing, -1)
-    del listing  # writers copy what they change while it lives
-    yield from rest
-
-
 class Map(Scope, LiveMapping[Any]):
     """A mapping whose fields merge one by one. Maps, sets and lists in it are read as live views."""
 
@@ -512,10 +526,9 @@ class Map(Scope, LiveMapping[Any]):
         return self._each_name("")
 
     def _each_name(self, prefix: str) -> Iterator[str]:
-        """The names of this moment. Of keys, it fetches the rest only when the first few are taken."""
-        if self._path or _native.in_transaction():
-            return iter(self.names(prefix))
-        return _listed_keys(_native.listing(self._store.handle, prefix))
+        if self._path and peek(self._store.handle, self._path) not in (("map", {}), ("remove_wins_map", {})):
+            return iter(self.names())
+        return self._each(partial(self.names, prefix), prefix)
 
     def _first_name(self) -> builtins.list[str]:
         self._check(dict)

@@ -499,7 +499,7 @@ static void records_are_sorted_by_a_key_and_followed(void) {
     OK(weft_commit(r, b, NULL));
     OK(weft_count_keys(r, "t:", &count));
     weft_listing* listing = NULL;
-    OK(weft_listing_new(r, "t:", &listing));
+    OK(weft_listing_new(r, NULL, "t:", &listing));
     OK(weft_listing_next(listing, 2, &found));
     CHECK(found->count == 2 && is(&found->items[1], "t:2"));
     weft_free(found);
@@ -507,6 +507,12 @@ static void records_are_sorted_by_a_key_and_followed(void) {
     CHECK(found->count == 1 && is(&found->items[0], "t:3"));
     weft_free(found);
     weft_free(listing);
+    OK(weft_listing_new(r, N("t:1"), "", &listing));
+    OK(weft_listing_next(listing, 2, &found));
+    CHECK(found->count == 1 && is(&found->items[0], "name"));
+    weft_free(found);
+    weft_free(listing);
+    CHECK(weft_listing_new(r, N("t:1"), "n", &listing) != WEFT_OK);
     OK(weft_range(r, N("t:1"), 0, 9, &found));
     CHECK(found->count == 1 && is(&found->items[0], "name"));
     weft_free(found);

@@ -31,6 +31,26 @@ def test_a_loop_over_keys_sees_none_that_it_adds(r):
     assert seen == names
 
 
+@pytest.mark.parametrize("size", [0, 3, 4, 5, 40])
+def test_a_loop_over_an_object_sees_it_as_it_was(r, size):
+    r["m"], r["s"] = {f"k{at:02}": at for at in range(size)}, {(at, "x") for at in range(size)}
+    r.list("l").extend([at] for at in range(size))
+    for view, add in ((r.map("m"), lambda one: r.map("m").update({f"new {one}": 1})),
+                      (r.set("s"), lambda one: r.set("s").add((*one, 1))),
+                      (r.list("l"), lambda one: r.list("l").insert(0, one))):
+        before, seen = view.read(), []
+        assert r.transact(lambda _, view=view: len(list(view))) == size
+        for one in view:
+            seen.append(one)
+            add(one)
+        assert (set(seen) == before and len(seen) == size) if isinstance(before, set) else seen == list(before)
+
+
+def test_a_set_gives_arrays_as_tuples(r):
+    r["s"] = {(1, (2,))}
+    assert list(r.set("s")) == [(1, (2,))] == [r.set("s").pop()] and not r.set("s")
+
+
 def test_pop_and_bool_empty_an_object(r):
     r["s"], r["m"] = {3, 1, 2}, {"b": 2, "a": 1}
     assert sorted(r.set("s").pop() for _ in range(3)) == [1, 2, 3]
