@@ -75,6 +75,8 @@ result<std::unique_ptr<net::ip::tcp::acceptor>> listen_at(net::io_context& conte
     auto& made = *owned;
     error_code failure = open_socket(made, endpoint->protocol());
     if (!failure && !allow_rebinding(descriptor_of(made))) failure = last_socket_failure();
+    // Connections inherit this. Without it, each piece of a streamed answer waits for the client's ACK.
+    if (!failure) made.set_option(net::ip::tcp::no_delay(true), failure);
     if (!failure) made.bind(*endpoint, failure);
     if (failure == boost::system::errc::address_not_available &&
         allow_missing_address(descriptor_of(made), endpoint->protocol().family())) {

@@ -70,8 +70,7 @@ result<void> http_server::state::listen_at_control_port(const std::string& path)
     auto listens = listen_at(context, by_control, "127.0.0.1:0", false, true);
     if (!listens) return fail(listens.error());
     control_by_tcp = std::move(*listens);
-    error_code ignored; // connections inherit the option
-    control_by_tcp->set_option(net::ip::tcp::no_delay(true), ignored);
+    error_code ignored;
     auto made = control_port::publish(path, control_by_tcp->local_endpoint(ignored).port());
     if (!made) return fail(made.error());
     published = std::move(*made);
