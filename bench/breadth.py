@@ -26,6 +26,7 @@ from typing import Any
 import weft
 
 BUILD = pathlib.Path(sys.argv[1])
+OPS = "ops?ack=memory"
 GROWS_FROM = 3  # times the time at the small size
 Call = Callable[[int], object]  # gets a number below the size
 Rows = Iterator[tuple[str, Call, str]]  # the name, the call, and the name of the baseline
@@ -85,25 +86,34 @@ def of_python(r: weft.Replica, peer: sqlite3.Connection, size: int) -> Rows:
     yield "Python: bool of a collection", lambda at: bool(places), first
     yield "Python: bool of a map", lambda at: bool(r.map("map")), first
     yield "Python: first field of a map", lambda at: next(iter(r.map("map"))), first
+    yield "Python: first element of a set", lambda at: next(iter(r.set("set"))), first
+    yield "Python: first element of a list", lambda at: next(iter(r.list("list"))), first
+    counted = "sqlite3: count of rows"
+    yield counted, lambda at: peer.execute("SELECT count(*) FROM numbers WHERE n >= 0").fetchone(), counted
+    yield "Python: len of a collection", lambda at: len(places), counted
+    r.text("text").append("words " * count)
+    yield "Python: test for a long text's key", lambda at: "text" in r, ""
     yield "Python: last ten of a list", lambda at: r.list("list")[-10:], last
     yield "Python: pop of a set, and add", lambda at: r.set("set").add(r.set("set").pop()), taken
     yield "Python: popitem of a map, and put", lambda at: r.map("map").update([r.map("map").popitem()]), taken
     yield "Python: element of a list", lambda at: r.list("list")[at % count], ""
     yield "Python: test of a set's element", lambda at: at in r.set("set"), ""
+    rows = r.map("order:1").list("lines")
     get = "Python: get of a record with a long list"
     yield get, lambda at: orders["order:1"], get
     yield "Python: edit beside that list", lambda at: orders.edit("order:1", owner=str(at)), get
     yield "Python: edit of one element", lambda at: orders.edit("order:1", sell), get
+    yield "Python: assignment of a map in a list", lambda at: rows.__setitem__(0, {"product": "0", "quantity": at}), ""
 
 
 def of_node(place: str, port: int, size: int) -> Rows:
-    def ask(method: str, path: str, body: object = None) -> Any:
+    def ask(method: str, path: str, body: object = None) -> bytes:
         web.request(method, "/v1/" + path, None if body is None else json.dumps(body),
                     {"Content-Type": "application/json"})
         answer = web.getresponse()
         content = answer.read()
         assert answer.status == 200, content
-        return json.loads(content)
+        return content
 
     def command(*words: str) -> None:
         subprocess.run([BUILD / "node/weft", *words, "--dir", place], check=True, capture_output=True)
@@ -117,8 +127,8 @@ def of_node(place: str, port: int, size: int) -> Rows:
             client.readline()
 
     def revert(at: int) -> None:
-        change = ask("POST", "ops", [{"op": "set", "key": f"r:{at}", "field": ["name"], "value": "wrong"}])
-        command("revert", "--change", change["change"], "--yes")
+        change = ask("POST", OPS, [{"op": "set", "key": f"r:{at}", "field": ["name"], "value": "wrong"}])
+        command("revert", "--change", json.loads(change)["change"], "--yes")
 
     with closing(http.client.HTTPConnection("127.0.0.1", port)) as web, socket.socket(socket.AF_UNIX) as link:
         link.connect(place + ".redis")
@@ -126,7 +136,8 @@ def of_node(place: str, port: int, size: int) -> Rows:
         command("snapshot")
         yield "HTTP: get of a record", lambda at: ask("GET", f"objects/r:{at}"), ""
         yield "HTTP: first ten keys", lambda at: ask("GET", "keys?prefix=r:&limit=10"), ""
-        yield "HTTP: add to a set", lambda at: ask("POST", "ops", [{"op": "add", "key": "set", "members": [at]}]), ""
+        yield "HTTP: add to a set", lambda at: ask("POST", OPS, [{"op": "add", "key": "set", "members": [at]}]), ""
+        yield "HTTP: streamed export of one key", lambda at: ask("GET", "export?prefix=r:0"), "HTTP: get of a record"
         yield "HTTP: status", lambda at: ask("GET", "status"), ""
         yield "command: get of a record", lambda at: command("get", f"r:{at}"), ""
         yield "command: revert of one change", revert, ""

@@ -18,9 +18,11 @@ OPERATIONS = ["write", "read", "remote change", "INCR", "SADD", "HSET", "SET", "
               "frozen read", "state transfer", "get order", "update order", "packed get order", "packed update order"]
 MORE_MAX = 0.03
 # Rows of bench_breadth that take at most twice the instructions beside thirty times the data.
-SMALL_REQUESTS = ["edit in a list of maps, after a move", "move in a list of maps", "format of a word",
+SMALL_REQUESTS = ["edit in a list of maps, after a move", "move in a list of maps",
+                  "move in a list of maps, and its undo", "format of a word",
                   "format of a word, with a subscriber", "write among subscribers of other keys",
-                  "update, until a live result shows it", "C: first field of a map", "C: size of a map"]
+                  "update, until a live result shows it", "C: first field of a map", "C: size of a map",
+                  "C: first field of a listing"]
 Work = tuple[str, ...]  # a row of bench_breadth and its size, or an operation of counted_work
 # Work, and how many times the instructions of which other work it may take.
 BOUNDS: list[tuple[Work, float, Work]] = [

@@ -171,6 +171,16 @@ std::vector<row> rows() {
              };
          },
          "Loro: move in a list of maps"},
+        {"move in a list of maps, and its undo",
+         [](const setting& in) -> call {
+             (void)list_of_maps(in, false);
+             return [edits = std::make_shared<undo_stack>(in.r)](std::size_t at) {
+                 WEFT_CHECK(edits->transact("Move", [&](transaction& t) {
+                     return t.list<value>("l").move(at / 2 + 1, 0);
+                 }));
+                 WEFT_CHECK(edits->undo());
+             };
+         }},
         {"get of a record with a long list",
          [](const setting& in) -> call {
              return [map = long_order(in)](std::size_t) { WEFT_CHECK(map.get<order>().value()); };
@@ -272,6 +282,16 @@ std::vector<row> rows() {
                  const weft_value* found = nullptr;
                  WEFT_CHECK(weft_range(r, map, 0, 1, &found) == WEFT_OK &&
                             weft_free(found) == WEFT_OK);
+             });
+         }},
+        {"C: first field of a listing",
+         [](const setting& in) {
+             return in_c(in, [](weft_replica* r, weft_names map, std::size_t) {
+                 weft_listing* all = nullptr;
+                 const weft_value* found = nullptr;
+                 WEFT_CHECK(weft_listing_new(r, map, "", &all) == WEFT_OK &&
+                            weft_listing_next(all, 1, &found) == WEFT_OK &&
+                            weft_free(found) == WEFT_OK && weft_free(all) == WEFT_OK);
              });
          }},
         {"C: size of a map",

@@ -78,14 +78,9 @@ bool still_counts(const object& number, dot increment) {
 }
 
 // The items of a list that are not erased, by the objects that they name.
-std::multimap<std::string, item_id, std::less<>> items_by_object(const sequence& items) {
-    std::multimap<std::string, item_id, std::less<>> out;
-    items.for_each_shown(0, [&](item_id item, std::string_view, const value* element) {
-        if (const auto name = element == nullptr ? std::nullopt : element->as_object())
-            out.emplace(*name, item);
-        return true;
-    });
-    return out;
+// None in a list without moves, where an object has only the item that created it.
+std::vector<item_id> places_of_moved(const sequence& items, std::string_view object) {
+    return items.has_moved_objects() ? items.items_naming(object) : std::vector<item_id>();
 }
 
 bool has_item(const std::vector<item_range>& ranges, item_id item) {
@@ -418,8 +413,6 @@ private:
     recorded_edit without_claimed_objects(const recorded_edit& edit, const sequence_target& list,
                                           const successor_table& successors) {
         const sequence& items = list.items();
-        const auto places =
-            items.has_moved_objects() ? items_by_object(items) : decltype(items_by_object(items))();
         recorded_edit out;
         for (const item_range& range : items.shown_in(successors.with_successors(edit.inserted))) {
             std::string text;
@@ -428,27 +421,26 @@ private:
             out.inserted.push_back(range);
             for (std::size_t at = 0; at < elements.size(); ++at) {
                 const auto name = elements[at].as_object();
-                if (!name || !list.has_content(*name) || places.count(*name) > 1) continue;
+                if (!name || !list.has_content(*name) || places_of_moved(items, *name).size() > 1)
+                    continue;
                 keep(why_kept::changed, *name);
                 out.inserted.back().end = range.first + at;
                 out.inserted.push_back({range.author, range.first + at + 1, range.end});
             }
         }
         for (const recorded_edit::erased_part& part : edit.erased)
-            add_returning(part, places, successors, out);
+            add_returning(part, items, successors, out);
         return out;
     }
 
-    void add_returning(const recorded_edit::erased_part& part,
-                       const std::multimap<std::string, item_id, std::less<>>& places,
+    void add_returning(const recorded_edit::erased_part& part, const sequence& items,
                        const successor_table& successors, recorded_edit& into) {
         if (part.kind != item_kind::element) return into.erased.push_back(part);
         bool goes_on = false;
         for (std::size_t at = 0; at < part.elements.size(); ++at) {
             const auto name = part.elements[at].as_object();
-            const auto [first, end] = places.equal_range(name.value_or(""));
-            if (std::any_of(first, end, [&](const auto& place) {
-                    return !has_item(inserted_by_step(successors), place.second);
+            if (std::ranges::any_of(places_of_moved(items, name.value_or("")), [&](item_id place) {
+                    return !has_item(inserted_by_step(successors), place);
                 })) {
                 keep(why_kept::changed, name.value_or(""));
                 goes_on = false;
