@@ -336,6 +336,12 @@ extern "C" weft_code weft_listing_new(weft_replica* replica, weft_names path, co
         const std::vector<std::string_view> names = names_in(path);
         if (*given(prefix, "the prefix") != 0 && !names.empty())
             misuse("only a listing of keys takes a prefix");
+        // A frozen state does not know that the state of the peers is awaited.
+        if (reading read(replica, path); read.is_of_area()) {
+            read.visit_state([](const state_view&) {});
+        } else {
+            read.visit([](const found_object&) {});
+        }
         frozen_state now = must(replica_call(replica).area().freeze());
         *out = static_cast<weft_listing*>(
             hand_out(std::make_shared<listing_handle>(std::move(now), names, prefix)));

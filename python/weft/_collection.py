@@ -47,7 +47,7 @@ def _without_containers(one: T, names: Iterable[str]) -> T:
     if not long:
         return one
     out = copy.copy(one)
-    for name, kind in long.items():
+    for name, kind in long.items() if out is not one else ():
         object.__setattr__(out, name, kind())
     return out
 

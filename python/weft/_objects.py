@@ -24,15 +24,6 @@ def shown(path: Path) -> str:
     return " field ".join(map(repr, path))
 
 
-def _listed(listing: object) -> Iterator[Any]:
-    first = _native.next_items(listing, 4)
-    if len(first) == 4:
-        yield from first
-        first = _native.next_items(listing, -1)
-    del listing  # writers copy what they change while it lives
-    yield from first
-
-
 class Place:
     """A key or field, whether or not anything is there."""
 
@@ -59,10 +50,10 @@ class Place:
         return _native.count(self._store.handle, self._path)
 
     def _each(self, read_all: Callable[[], Iterable[Any]], prefix: str = "") -> Iterator[Any]:
-        """The items of this moment. It fetches the rest only when the first few are taken."""
-        if not _native.in_transaction():
+        """The items of this moment."""
+        if isinstance(self._store, Store) and not _native.in_transaction():
             try:
-                return _listed(_native.listing(self._store.handle, self._path, prefix))
+                return self._store.each(self._path, prefix)
             except NotHereYet:  # this object may be here already
                 pass
         return iter(read_all())
@@ -345,7 +336,7 @@ class List(Place, MutableSequence[Any]):
             first, end, step = index.indices(sys.maxsize)
             if step != 1 or peek(self._store.handle, self._path) != ("list", []):
                 return frozen(self.read())[index]
-            first, end = (at - sys.maxsize if given is not None and given < 0 else at
+            first, end = (at - sys.maxsize if given is not None and operator.index(given) < 0 else at
                           for at, given in ((first, index.start), (end, index.stop)))
             return frozen(_native.range(self._store.handle, self._path, first, end))[:]
         return frozen(_native.get(self._store.handle, self._at(self._positions(index)[0])))

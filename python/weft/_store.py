@@ -2,11 +2,13 @@
 import inspect
 import json
 import re
-from collections.abc import Callable
+import weakref
+from collections.abc import Callable, Iterator
 from typing import Any, NoReturn, TypeVar
 
 from . import _native
 from ._errors import Closed, InvalidArgument
+from ._listing import Listing
 from ._waiting import wait
 
 T = TypeVar("T")
@@ -54,9 +56,24 @@ class Store:
     def __init__(self, handle: object, name: str, ack: str, timeout: float | None) -> None:
         self.handle, self.name, self.ack, self.timeout = handle, name, ack, timeout
         self.was_written = False
+        self._listing: weakref.ref[Listing] | None = None
+
+    def each(self, path: Path, prefix: str) -> Iterator[Any]:
+        self.end_listing()
+        listing = Listing(_native.listing(self.handle, path, prefix))
+        self._listing = weakref.ref(listing)
+        return iter(listing)
+
+    def end_listing(self) -> None:
+        """Has the newest loop fetch its items, so that a write need not copy an object for it."""
+        newest, self._listing = self._listing, None
+        if newest is not None and (listing := newest()) is not None:
+            listing.rest()
 
     def write(self, *writes: Write, ack: str | None = None) -> None:
         ack = ack or self.ack
+        if self._listing is not None:
+            self.end_listing()
         change = _native.commit(self.handle, writes, ack != "memory")
         self.was_written = True
         if change is not None:
@@ -65,6 +82,7 @@ class Store:
     def transact(self, function: Callable[[], T], areas: Path = (), ack: str | None = None) -> T:
         ack = ack or self.ack
         results: list[T] = []
+        self.end_listing()
         change = _native.transact(self.handle, areas, lambda: results.append(function()), ack != "memory")
         if change is not None:
             wait(change, ack, self.timeout)

@@ -55,6 +55,7 @@ class UndoStack:
         """As `Area.transact`, and records the change as a step. What was undone can no longer be redone then."""
         ack = checked_ack(ack or self._store.ack)
         results: list[T] = []
+        self._store.end_listing()
         change = _native.transact_step(self._stack, _checked_label(label),
                                        lambda: results.append(plain_call(function, self._area)), ack != "memory")
         self._finish(change, ack)

@@ -40,6 +40,7 @@ python_sources = [
   '_events.py',
   '_fields.py',
   '_native.pyi',
+  '_listing.py',
   '_live.py',
   '_objects.py',
   '_pending.py', '_query.py',

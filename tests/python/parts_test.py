@@ -4,6 +4,8 @@ from dataclasses import dataclass, field
 
 import pytest
 
+import weft
+
 
 @dataclass
 class Order:
@@ -49,6 +51,33 @@ def test_a_loop_over_an_object_sees_it_as_it_was(r, size):
 def test_a_set_gives_arrays_as_tuples(r):
     r["s"] = {(1, (2,))}
     assert list(r.set("s")) == [(1, (2,))] == [r.set("s").pop()] and not r.set("s")
+
+
+def test_elements_that_python_takes_for_equal_come_once(r):
+    for one in (0.0, -0.0, 1.5, 2.5, 3.5, 4.5):
+        r.set("s").add(one)
+    assert sorted(r.set("s")) == [0.0, 1.5, 2.5, 3.5, 4.5]
+
+
+def test_a_member_that_awaits_its_state_lists_no_keys(tmp_path):
+    with weft.open(tmp_path / "new", join="inproc:nobody", stop_wait_s=0) as new:
+        new["own"] = {"a": 1}
+        orders = new.documents(Order, "o:")
+        for call in (lambda: iter(new), new.read, lambda: bool(orders), lambda: iter(new.map("other"))):
+            pytest.raises(weft.NotHereYet, call)
+        assert list(new.map("own")) == ["a"]
+
+
+def test_a_write_does_not_copy_its_object_for_a_loop(r):
+    resource = pytest.importorskip("resource")
+    r["m"] = {"a": 1, "b": 2}
+    r.text("t").append("x" * 2_000_000)
+    before, loops = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss, []
+    for _ in range(500):
+        loops.append(iter(r.map("m")))
+        r.text("t").insert(0, "y")
+    assert resource.getrusage(resource.RUSAGE_SELF).ru_maxrss - before < 200_000  # KiB; copies would take 1 GB
+    assert all(list(one) == ["a", "b"] for one in loops)
 
 
 def test_pop_and_bool_empty_an_object(r):
