@@ -9,6 +9,7 @@
 #include "replica/structs/stored_part.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 namespace weft {
@@ -301,14 +302,40 @@ bool is_list_of_maps(std::span<const stored_part> elements) {
            });
 }
 
+// Whether one of the map's texts or integers shows that it lacks these fields. That needs no JSON.
+bool surely_differs(const map_store& map, const std::map<std::string, value, std::less<>>& fields) {
+    return std::ranges::any_of(fields, [&](const auto& field) {
+        const auto& [name, wanted] = field;
+        const object* there = wanted.as_text() || wanted.as_int() ? map.find({name, {}}) : nullptr;
+        if (there == nullptr || there->writes()->size() != 1) return false;
+        const value& held = there->writes()->begin()->payload.content;
+        return held.kind() == wanted.kind() && held != wanted;
+    });
+}
+
 // In a swap, the first assignment gives what another element has, and the second replaces that other one.
 // Neither is an edit: concurrent writes would land on the wrong element.
-bool is_part_of_swap(const state_view& now, path_names path, std::size_t at, const value& wanted) {
-    const std::vector<stored_part> all = stored_elements(now, path, 0, SIZE_MAX);
-    return std::ranges::any_of(all, [&](const stored_part& other) {
-        return &other != &all.at(at) && (is_same_json(other.content, wanted) ||
-                                         is_same_json(other.content, all.at(at).content));
+bool is_part_of_swap(const state_view& now, path_names path, std::size_t at, const value& old,
+                     const value& wanted) {
+    const std::array both{fields_by_name(old), fields_by_name(wanted)};
+    const object* objects = now.objects.find_record(path, {type_kind::list_objects});
+    std::size_t next = 0;
+    bool out = false;
+    content_of_list(now, path).for_each(0, [&](item_id, std::string_view, const value* element) {
+        const std::size_t position = next++;
+        const auto name =
+            element == nullptr || objects == nullptr ? std::nullopt : element->as_object();
+        const object* map =
+            name ? objects->as<map_store>().find({*name, {type_kind::map}}) : nullptr;
+        const auto differs = [&](const auto& fields) {
+            return surely_differs(map->as<map_store>(), fields);
+        };
+        if (position == at || (map != nullptr && std::ranges::all_of(both, differs))) return true;
+        const value other = stored_elements(now, path, position, 1).front().content;
+        out = is_same_json(other, wanted) || is_same_json(other, old);
+        return !out;
     });
+    return out;
 }
 
 } // namespace
@@ -362,7 +389,8 @@ result<void> splice_list(store_access& all, path_names path, element_range old,
             near =
                 stored_elements(now, path, first - in_front, in_front + old.count + neighbours_max);
             bool edits_map = old.count > 0 && in_front < near.size() && near[in_front].type;
-            may_edit = !edits_map || !is_part_of_swap(now, path, first, wanted.front());
+            may_edit = !edits_map ||
+                       !is_part_of_swap(now, path, first, near[in_front].content, wanted.front());
             // The plain edit below names a position behind the end.
             makes_maps = first <= size && old.count <= size - first &&
                          (makes_maps || edits_map || is_list_of_maps(near));

@@ -125,6 +125,21 @@ BOOST_AUTO_TEST_CASE(a_swap_puts_no_concurrent_edit_on_the_other_element) {
     BOOST_TEST(shown_at(b, "o") == R"({"l":[{"k":"dent","v":1},{"k":"rust","v":1}]})");
 }
 
+BOOST_AUTO_TEST_CASE(a_swap_is_told_from_an_edit_among_similar_elements) {
+    applies(R"("op":"set","field":"l","as":"map",)"
+            R"("value":[{"n":1,"on":true},{"n":2,"on":true},{"n":1,"on":false}])");
+    sync();
+    later();
+    for (std::size_t at = 0; at < 3; ++at)
+        must(element(b, at).put("was", static_cast<std::int64_t>(at)));
+    applies(R"("op":"set","field":["l",0],"value":{"n":1,"on":false})");
+    applies(R"("op":"set","field":["l",2],"value":{"n":1,"on":true})");
+    applies(R"("op":"set","field":["l",1],"value":{"n":2,"on":false})");
+    sync();
+    BOOST_TEST(shown_at(b, "o") ==
+               R"({"l":[{"n":1,"on":false},{"n":2,"on":false,"was":1},{"n":1,"on":true}]})");
+}
+
 BOOST_AUTO_TEST_CASE(a_field_keeps_its_type_unless_it_is_a_register_or_becomes_null) {
     fill();
     for (const char* wrong :
