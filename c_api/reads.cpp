@@ -141,8 +141,8 @@ weft_value range_of(value_tree& tree, const untyped_handle& at, std::int64_t fir
 
 struct listing_handle final : owned {
     static constexpr const char* noun = "listing";
-    listing_handle(frozen_state of, std::span<const std::string_view> path, std::string keys)
-        : state(std::move(of)), prefix(std::move(keys)) {
+    listing_handle(const frozen_state& of, std::span<const std::string_view> path, std::string keys)
+        : state(of), prefix(std::move(keys)) {
         if (!path.empty()) object = object_place(place_of(state, path));
     }
 
@@ -342,9 +342,9 @@ extern "C" weft_code weft_listing_new(weft_replica* replica, weft_names path, co
         } else {
             read.visit([](const found_object&) {});
         }
-        frozen_state now = must(replica_call(replica).area().freeze());
+        const frozen_state now = must(replica_call(replica).area().freeze());
         *out = static_cast<weft_listing*>(
-            hand_out(std::make_shared<listing_handle>(std::move(now), names, prefix)));
+            hand_out(std::make_shared<listing_handle>(now, names, prefix)));
     });
 }
 

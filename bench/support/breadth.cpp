@@ -58,8 +58,8 @@ list_handle<value> list_of_maps(const setting& in, bool has_move) {
     return in.r.list<value>("l");
 }
 
-call edit_in(list_handle<value> list) {
-    return [list](std::size_t at) { WEFT_CHECK(list.object_at(at)->map().put("n", 1)); };
+call edit_in(const list_handle<value>& in) {
+    return [list = in](std::size_t at) { WEFT_CHECK(list.object_at(at)->map().put("n", 1)); };
 }
 
 auto orders_in(const setting& in) {

@@ -33,12 +33,15 @@ public:
 
     // Whether there was ever such an item.
     [[nodiscard]] bool is_used() const { return index_ != nullptr; }
+    // An estimate.
     [[nodiscard]] std::size_t memory_bytes() const;
 
     // The elements from that item on were inserted, or are no longer erased.
     void add(item_id first, std::span<const value> elements, bool are_erased = false);
+    // The elements from that item on were erased or retracted.
     void erase(item_id first, std::span<const value> elements);
 
+    // The later places of an object, in no order.
     [[nodiscard]] std::span<const item_id> places_of(std::string_view object) const;
     // Calls `hides` with the moved objects for which it may be true. With a `version`, it leaves out those
     // for which it was false before, unless something has happened to them.

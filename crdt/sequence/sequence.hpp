@@ -85,6 +85,7 @@ public:
 
     // Whether an item ever named the object of another item. Then readers need list_content.
     [[nodiscard]] bool has_moved_objects() const { return moved_.is_used(); }
+    // The index of those items.
     [[nodiscard]] const moved_objects& moved() const { return moved_; }
     // The items that name this object and are not erased, in no order. O(log n).
     [[nodiscard]] std::vector<item_id> items_naming(std::string_view object) const;
@@ -133,6 +134,7 @@ public:
     [[nodiscard]] bool has_marks() const { return marks_ > 0; }
     // False if no paired mark was ever here.
     [[nodiscard]] bool has_paired_marks() const { return formats_.is_used(); }
+    // Where the formats change their values.
     [[nodiscard]] const format_index& formats() const { return formats_; }
     // Calls `visit(item, its two values, position in code points)` for the marks that are not deleted, in
     // their order.

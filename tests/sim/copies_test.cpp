@@ -2,6 +2,7 @@
 #include "replica/api/area_move.hpp"
 #include "replica/state/copy_notes.hpp"
 #include "replica/undo/undo_stack.hpp"
+#include "tests/sanitized.hpp"
 #include "tests/sim/copy_world.hpp"
 #include "tests/sim/device_story.hpp"
 

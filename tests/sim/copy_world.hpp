@@ -1,4 +1,5 @@
 #pragma once
+#include "tests/sim/checkers.hpp"
 #include "tests/sim/scenario.hpp"
 
 #include <map>
