@@ -21,12 +21,14 @@ MORE_MAX = 0.03
 SMALL_REQUESTS = ["edit in a list of maps, after a move", "move in a list of maps",
                   "move in a list of maps, and its undo", "format of a word",
                   "format of a word, with a subscriber", "write among subscribers of other keys",
-                  "update, until a live result shows it", "C: first field of a map", "C: size of a map",
+                  "C: first field of a map", "C: size of a map",
                   "C: first field of a listing"]
 Work = tuple[str, ...]  # a row of bench_breadth and its size, or an operation of counted_work
 # Work, and how many times the instructions of which other work it may take.
 BOUNDS: list[tuple[Work, float, Work]] = [
     *(((name, "3000"), 2, (name, "100")) for name in SMALL_REQUESTS),
+    # A hundred rows would be one page, and a row that moves changes two.
+    (("update, until a live result shows it", "9000"), 2, ("update, until a live result shows it", "300")),
     (("update of one element", "3000"), 2, ("get of a record with a long list", "3000")),
     (("update of one entry", "3000"), 2, ("get of a record with a long dictionary", "3000")),
     (("dry revert of a change of one key", "3000"), 0.4, ("dry revert of a change of keys all over the store", "3000")),

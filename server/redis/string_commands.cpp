@@ -198,7 +198,9 @@ void write_over(redis_call& c, std::string_view key, found_string& now, std::siz
     bool adds_text = at == size && is_plain_text(part);
     if (adds_text && kind == type_kind::text)
         return c.db().must(c.db().change().text(key).append(part));
-    std::string whole(now.bytes());
+    std::string whole;
+    whole.reserve(std::max(size, at + part.size()));
+    whole.assign(now.bytes());
     whole.resize(std::max(size, at + part.size()));
     whole.replace(at, part.size(), part);
     if (adds_text && kind == type_kind::lww_register && becomes_text(c.db(), key, now.bytes()))
