@@ -1,6 +1,7 @@
 #include "base/bytes.hpp"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 namespace weft {
@@ -18,7 +19,7 @@ std::string to_hex(byte_view data) {
 }
 
 std::string to_hex(std::uint64_t number) {
-    bytes big_endian(8);
+    std::array<std::byte, 8> big_endian{};
     for (std::size_t i = 0; i < 8; ++i) {
         big_endian[7 - i] = static_cast<std::byte>(number >> (8 * i));
     }

@@ -79,6 +79,8 @@ operation operation_on(std::span<const std::string_view> path, type_id type, act
 class copy_keeper::note_writer {
 public:
     note_writer(const state_view& now, const version_vector& seen) : now_(now) {
+        out_.reserve(256); // of a usual record
+        path_.reserve(4);
         encode_vector(out_, seen);
         head_bytes_ = out_.size();
     }

@@ -68,6 +68,7 @@ void encode_copied_part(byte_writer& out, std::span<const std::string_view> path
 
 std::uint64_t origin_of(const counter_store& counter, bool only_reset) {
     byte_writer out;
+    out.reserve(64);
     for (const counter_store::row& row : counter.rows()) {
         const std::uint64_t upto = only_reset ? row.reset_op : row.last_op;
         if (upto == 0) continue;
@@ -130,6 +131,7 @@ std::vector<copy_index::entry> copy_index::entries_of(dot at) const {
     const note& of = notes_.at(at);
     const byte_view all = of.content.as_binary().value_or(byte_view());
     std::vector<entry> out;
+    out.reserve(4);
     byte_reader in(all);
     for ((void)in.raw(of.parts_offset); !in.at_end();) {
         const std::size_t offset = in.position();
