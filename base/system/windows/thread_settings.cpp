@@ -8,7 +8,7 @@ namespace weft {
 
 signal_mask signal_mask::of_this_thread() { return {}; }
 signal_mask signal_mask::asynchronous() { return {}; }
-void signal_mask::apply_to_this_thread() const {}
+void signal_mask::apply_to_this_thread() const { (void)set_; }
 
 c_locale::c_locale() : scope_before_(::_configthreadlocale(_ENABLE_PER_THREAD_LOCALE)) {
     name_before_ = std::setlocale(LC_NUMERIC, nullptr);
