@@ -17,7 +17,7 @@ if wheel and get_option('wheel_library') != ''
   subdir_done()
 endif
 
-# The cross compilers of ./dev are older.
+# The cross compiler for Windows is older.
 compiler = meson.get_compiler('cpp')
 least_version = {'gcc': '16', 'clang': '22'}.get(compiler.get_id(), '0')
 if not meson.is_cross_build() and compiler.version().version_compare('<' + least_version)
