@@ -1,6 +1,7 @@
 #include "recovery/open_replica.hpp"
 
 #include "base/system/machine.hpp"
+#include "base/system/process.hpp"
 #include "base/unreadable_block.hpp"
 #include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/backup_schedule.hpp"
@@ -615,6 +616,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     options.memory = std::make_shared<memory_budget>(
         options.memory_bytes_max, home.guards_memory ? system_limit_bytes : nullptr);
     options.cache = make_cache(options, home.guards_memory, environment.time);
+    options.flattens_keys = environment_variable("WEFT_FLAT_RECORDS").has_value();
     engine_place place;
     place.given_rules =
         watched(requested.conflict_rules, environment)

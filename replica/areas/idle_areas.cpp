@@ -24,7 +24,7 @@ bool has_any_channel(area_links& links, const std::string& area) {
 // area with conflicts stays, as it does if it is not packed: else other rules would end them unrecorded.
 bool opens_quickly(const core& of) {
     const keyspace& state = of.data.history.objects();
-    return state.is_paged() && !of.conflicts().rules().bounds_many_keys() &&
+    return state.packs_keys() && !of.conflicts().rules().bounds_many_keys() &&
            of.conflicts().size() == 0 && state.cold()->table().is_on_disk() &&
            state.memory_bytes() <= limits::area_stays_bytes;
 }
@@ -112,7 +112,7 @@ void area_set::close_idle(instant when, bool is_starting) {
             continue;
         // Packed areas are no part of the excess.
         if (is_early && area->open->engine->with_core(
-                            [](core& c) { return c.data.history.objects().is_paged(); }))
+                            [](core& c) { return c.data.history.objects().packs_keys(); }))
             continue;
         if (!begin_closing(*area, must)) continue;
         const std::shared_ptr<driver> engine = area->open->engine;

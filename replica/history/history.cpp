@@ -455,6 +455,10 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
                 tail_.end());
         if (arbiter_.is_touched())
             arbiter_.settle(state_, tail_.end(), replaying ? change.stamp.ms() : step_.wall_ms);
+        if (options_.flattens_keys) [[unlikely]] {
+            state_.flatten();
+            left.forget_places();
+        }
     }
 }
 

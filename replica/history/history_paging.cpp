@@ -14,6 +14,13 @@ void history::evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int6
     arbiter_.park(state_);
 }
 
+void history::flatten() {
+    if (own_.is_open()) return;
+    if (state().is_flattened()) return state_.unpin();
+    const read_gate::change meanwhile(readers_);
+    state_.flatten();
+}
+
 bool history::purge_blocks(block_purge& progress) {
     WEFT_CHECK(!own_.is_open());
     (void)state();

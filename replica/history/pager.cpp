@@ -23,17 +23,17 @@ pager::~pager() {
 void pager::count() {
     const keyspace& state = history_.objects();
     cache_usage now;
-    if (state.is_paged()) {
+    if (state.packs_keys()) {
         now = {state.evictable_bytes(), state.cold()->large_bytes()};
         tick_at_bytes_ = 0;
     } else {
-        const std::uint64_t size = state.state_bytes();
+        const std::uint64_t size = state.memory_bytes();
         if (size < cache_->area_bytes_min()) {
             now.small_area_bytes = size;
         } else if (!cache_->exempts(state)) {
             now.hot_bytes = size;
         }
-        tick_at_bytes_ = size + (cache_->area_bytes_min() / 64);
+        tick_at_bytes_ = flattens_ ? 0 : size + (cache_->area_bytes_min() / 64);
     }
     cache_->count(std::exchange(counted_, now), now);
 }
@@ -54,16 +54,17 @@ void pager::keep_budget() {
     const std::uint64_t before_bytes = counted_.hot_bytes;
     count();
     due_ = instant::never();
-    if (counted_.hot_bytes == 0 && !history_.objects().is_paged()) return;
+    if (counted_.hot_bytes == 0 && !history_.objects().packs_keys()) return;
     const std::int64_t now_ms = step_.now.ms_since({});
     if (step_.now >= next_poll_) {
         next_poll_ = step_.now.after_ms(pager_poll_ms);
         cache_->tick(now_ms);
         // Before the upkeep, which lets some keys be judged again.
-        if (history_.objects().is_paged())
+        if (history_.objects().packs_keys())
             cache_->report_unpackable(reported_area_.emplace(history_.area()),
                                       history_.unpackable());
-        if (history_.objects().is_paged()) history_.evict(UINT64_MAX, 0, now_ms); // only its upkeep
+        if (history_.objects().packs_keys())
+            history_.evict(UINT64_MAX, 0, now_ms); // only its upkeep
     }
     if (std::ranges::any_of(history_.objects().indexes(),
                             [](const auto& one) { return one.entries().has_hollow_blocks(); }))
@@ -101,7 +102,7 @@ std::uint64_t pager::allowed_bytes() const {
     }
     const std::uint64_t allowed = cache_->allowed_bytes(counted_.hot_bytes, room_bytes);
     // A long snapshot keeps the keys that were hot when it began, while writers replace all of them here.
-    return history_.objects().is_paged() && snapshots_.in_progress() ? allowed / 2 : allowed;
+    return history_.objects().packs_keys() && snapshots_.in_progress() ? allowed / 2 : allowed;
 }
 
 void pager::evict_excess(std::uint64_t before_bytes, std::int64_t now_ms) {
@@ -109,7 +110,7 @@ void pager::evict_excess(std::uint64_t before_bytes, std::int64_t now_ms) {
     if (counted_.hot_bytes <= allowed) return;
     // A state that came whole is packed in slices.
     const std::uint64_t grown =
-        history_.objects().is_paged()
+        history_.objects().packs_keys()
             ? counted_.hot_bytes - std::min(counted_.hot_bytes, before_bytes)
             : 0;
     history_.evict(eviction_goal(allowed), evicted_at_once_bytes + 3 * grown, now_ms);

@@ -51,7 +51,7 @@ checkpointer::checkpointer(driver& of, core& started, block_store& store)
 
 checkpointer::progress checkpointer::progress_of(const core& of) {
     const history& kept = of.data.history;
-    return {kept.objects().is_paged() ? kept.objects().cold()->work() : 0, kept.tail().end(),
+    return {kept.objects().packs_keys() ? kept.objects().cold()->work() : 0, kept.tail().end(),
             kept.replacements()};
 }
 
@@ -84,7 +84,7 @@ void checkpointer::before_step(core& locked) {
         return;
     }
     const keyspace& state = kept.objects();
-    if (!state.is_paged() || now < not_before_ || !is_due(locked, is_idle_)) return;
+    if (!state.packs_keys() || now < not_before_ || !is_due(locked, is_idle_)) return;
     if (!checkpoint_codec::is_on_disk(state) || locked.data.pager.is_behind() ||
         locked.data.durability.disk_full() || store_.is_spilling())
         return;
@@ -205,9 +205,9 @@ void checkpointer::write_last(bool member_closes) try {
         core& closed = driver_.unlocked_core();
         const keyspace& state = closed.data.history.objects();
         if (saved_ && saved_->replacements != closed.data.history.replacements()) saved_.reset();
-        has_shrunk = state.is_paged() && closed.is_area() &&
+        has_shrunk = state.packs_keys() && closed.is_area() &&
                      state.state_bytes() < driver_.options().cache->area_bytes_min();
-        if (!state.is_paged() || has_shrunk) return std::nullopt;
+        if (!state.packs_keys() || has_shrunk) return std::nullopt;
         // A start reads the whole segment in which its checkpoint lies.
         if (member_closes && saved_ && driver_.log().seek(closed.applied()) > saved_->at)
             return freeze(closed);

@@ -97,7 +97,7 @@ void conflict_index::park(const keyspace& state, std::string_view key) {
     for (; end != open_.end() && end->first.path.front() == key; ++end) {
         if (!may_be_parked(end->second)) return;
     }
-    if (first == end || !state.is_paged() || !state.cold()->is_cold(key)) return;
+    if (first == end || !state.is_paged() || !state.cold()->is_packed(key)) return;
     if (has_rival_copies() && copies_->has_rivals_in(key)) return;
     parked_key parked;
     const std::uint64_t before_bytes = bytes_;
@@ -153,7 +153,7 @@ void conflict_index::unpark_changed(const keyspace& state,
         const auto parked = at++;
         const std::string& key = parked->first;
         const bool stays =
-            state.is_paged() && state.cold()->is_cold(key) &&
+            state.is_paged() && state.cold()->is_packed(key) &&
             ((keys && !std::ranges::binary_search(changed, key)) ||
              std::ranges::equal(conflicts_in(*before, key), conflicts_in(state, key), is_same));
         if (!stays) unpark(parked, *before);

@@ -204,8 +204,16 @@ public:
         return cold_ ? paged_bytes() : state_bytes();
     }
 
-    // Whether keys may be packed: replica/state/paging/cold_keys.hpp.
+    // Whether keys may be flat or packed: replica/state/paging/cold_keys.hpp. Readers treat both alike, so
+    // "packed" stands for both in the functions that read.
     [[nodiscard]] bool is_paged() const { return cold_ != nullptr; }
+    // Whether keys may lie in blocks, as they do after the first `evict`.
+    [[nodiscard]] bool packs_keys() const;
+    // Makes a flat record of each key that can be one. Later calls look only at the keys that were written
+    // meanwhile. From the first call on, `evict` flattens a key before it packs it.
+    void flatten();
+    // Whether `flatten` has nothing to do.
+    [[nodiscard]] bool is_flattened() const;
     // This state, or a copy without packed keys. That is valid until the next write.
     [[nodiscard]] const keyspace& whole() const;
     // A keyspace to read that key from, for as long as the caller likes. Null unless the key is packed.

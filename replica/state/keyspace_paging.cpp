@@ -44,8 +44,11 @@ std::string keyspace::key_before(std::string_view end) const {
 std::string keyspace::any_key(std::uint64_t chance) const {
     const std::size_t hot = root_.children().size();
     if (cold_objects_ > 0) {
+        const flat_keys::record_map& flat = cold_->flat().records();
         const std::size_t all = hot + cold_objects_;
-        if (std::exchange(chance, chance / all) % all >= hot) return cold_->table().any_key(chance);
+        const std::size_t which = std::exchange(chance, chance / all) % all;
+        if (which >= hot + flat.size()) return cold_->table().any_key(chance);
+        if (which >= hot) return std::string(flat.any(chance)->key.name());
     }
     return hot == 0 ? std::string() : std::string(root_.children().any(chance)->key.name());
 }
@@ -62,17 +65,27 @@ void keyspace::unpin() {
     if (cold_) cold_->unpin();
 }
 
+bool keyspace::packs_keys() const { return cold_ && cold_->packs_keys(); }
+
+void keyspace::flatten() {
+    if (!cold_) cold_.reset(new cold_keys());
+    cold_->flatten(*this);
+}
+
+bool keyspace::is_flattened() const { return cold_ && cold_->is_flattened(); }
+
 void keyspace::evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
                      std::uint64_t work_bytes, std::int64_t now_ms,
                      std::shared_ptr<block_sink> sink, sibling_listener* listener) {
-    if (!cold_) cold_.reset(new cold_keys(cache, nullptr));
+    if (!cold_) cold_.reset(new cold_keys());
+    if (!cold_->packs_keys()) cold_->begin_packing(cache);
     if (listener != nullptr) cold_->set_listener(listener);
     if (sink) cold_->set_sink(std::move(sink));
     cold_->evict(*this, bytes_max, work_bytes, now_ms);
 }
 
 bool keyspace::purge_blocks(block_purge& progress) {
-    return !cold_ || cold_->purge(*this, progress);
+    return !packs_keys() || cold_->purge(*this, progress);
 }
 
 void keyspace::follow_siblings(sibling_listener* listener) {

@@ -27,6 +27,9 @@ struct engine_options : replica_options {
     std::string device_token;                 // empty for a member
     // The files that a start does not read were all checked within the last day.
     bool was_checked_lately = false;
+    // Each key that can be a flat record becomes one after each change. For tests and benchmarks, which set
+    // the environment variable WEFT_FLAT_RECORDS.
+    bool flattens_keys = false;
     std::shared_ptr<block_store> blocks; // of this area
 
     // All areas of a member share these.

@@ -88,6 +88,12 @@ void pack_and_decode(byte_view chunk) {
     again.check_invariants();
     auto image_of = [](const keyspace& state) { return image_chunks(state, 1U << 16U).next(); };
     WEFT_CHECK(again.objects() == plain.objects() && image_of(again.whole()) == image_of(plain));
+    keyspace flat = plain;
+    flat.flatten();
+    flat.evict(std::make_shared<key_cache>(0), flat.evictable_bytes() / 2, 1U << 20U, 0, file);
+    const keyspace thawed = through_checkpoint(flat, file);
+    thawed.check_invariants();
+    WEFT_CHECK(image_of(thawed.whole()) == image_of(plain));
     WEFT_CHECK(kept.objects() == plain.objects() && image_of(kept.whole()) == image_of(plain));
 }
 

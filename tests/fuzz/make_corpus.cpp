@@ -96,6 +96,26 @@ bool keep_values(corpus& out) {
     return a->read(keep_state).has_value();
 }
 
+// A record with a cell of each form, and no damage.
+bool keep_flat_record(corpus& out) {
+    sim::cluster world({.seed = 7});
+    sim::host& a = world.add("a", {});
+    if (!a.start()) return false;
+    document_handle order = a->remove_wins_map("order");
+    (void)order.put({{"n", 1}, {"note", "at the door"}});
+    (void)order.lww_register("n").increment(2);
+    (void)order.map("address").put("city", "Oslo");
+    (void)order.text("t").append("x");
+    (void)order.set("tags").add("new");
+    (void)order.list("lines").push_back(7);
+    if (auto line = order.list("lines").insert_object(1, type_kind::map))
+        (void)line->map().put("cents", 199);
+    auto keep_state = [&](const keyspace& state) {
+        out.keep("flat", "order", after(std::byte{0}, image_chunks(state, 4'000).next()));
+    };
+    return a->read(keep_state).has_value();
+}
+
 } // namespace
 
 int main(int count, char** words) {
@@ -158,7 +178,7 @@ int main(int count, char** words) {
         }
     }
     keep_runs_of_format_3(out);
-    if (!keep_values(out)) return 2;
+    if (!keep_values(out) || !keep_flat_record(out)) return 2;
     digests_message digests{7, {{"", "b", {1, 2}}, {"b", "", {3, 4}}}, false};
     out.keep("message", "digests", encode_message(digests));
     for (const area_frame& frame :

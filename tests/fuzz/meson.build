@@ -7,7 +7,7 @@ if get_option('fuzzers')
   foreach target : ['frame', 'message', 'run', 'unpack', 'segment', 'snapshot', 'identity', 'value', 'control',
       'import', 'records', 'session', 'config', 'audit', 'xml', 'object', 'repository', 'ballot', 'text', 'volume',
       'redis', 'pieces', 'difference', 'packed', 'mdns', 'admitted', 'yjs', 'blocks', 'links',
-      'detour_frames', 'places']
+      'detour_frames', 'places', 'flat']
     executable('fuzz_' + target, 'libfuzzer_main.cpp', link_with: fuzz_targets, dependencies: weft,
       cpp_args: '-DWEFT_FUZZ_TARGET=' + target, link_args: '-fsanitize=fuzzer', include_directories: root,
       build_by_default: false)

@@ -19,7 +19,7 @@ std::span<const target> targets() {
         WEFT_TARGET(pieces),        WEFT_TARGET(packed),  WEFT_TARGET(difference),
         WEFT_TARGET(mdns),          WEFT_TARGET(places),  WEFT_TARGET(admitted),
         WEFT_TARGET(yjs),           WEFT_TARGET(blocks),  WEFT_TARGET(links),
-        WEFT_TARGET(detour_frames),
+        WEFT_TARGET(detour_frames), WEFT_TARGET(flat),
     };
     return all;
 }

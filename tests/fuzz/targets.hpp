@@ -33,6 +33,7 @@ void pieces(byte_view data);     // frames about pieces, over links that break
 void difference(byte_view data); // the questions and answers of a difference
 void packed(byte_view data);     // compressed frames of a link
 void blocks(byte_view data);     // a block of packed keys, a checkpoint, or a state that is packed
+void flat(byte_view data);       // a state that is flattened, and damage to its records
 void mdns(byte_view data);       // a packet from the local network
 void links(byte_view data);      // a frame of the map of links
 void detour_frames(byte_view data); // frames of detours, at a relay and at an end

@@ -3,6 +3,7 @@
 #include "tests/fuzz/codecs.cpp"
 #include "tests/fuzz/detour_frames.cpp"
 #include "tests/fuzz/differences.cpp"
+#include "tests/fuzz/flat_records.cpp"
 #include "tests/fuzz/http.cpp"
 #include "tests/fuzz/http_node.cpp"
 #include "tests/fuzz/lan.cpp"

@@ -61,11 +61,14 @@ bytes checkpoint_codec::totals_of(keyspace& state) {
     byte_writer out;
     for (const bool* flag : flags_of(state)) out.u8(*flag ? 1 : 0);
     out.u32(state.root_.kinds());
-    out.varint(state.cold_objects_);
-    out.varint(state.cold_->expiring_);
-    out.varint(state.cold_->expiring_bytes_);
-    out.varint(state.cold_->weight_.state_bytes);
-    for (const std::uint64_t word : state.cold_->weight_.digest.words) out.u64(word);
+    const cold_keys& cold = *state.cold_;
+    object_weight packed = cold.weight_;
+    packed.subtract(cold.flat_weight_);
+    out.varint(state.cold_objects_ - cold.flat_.records().size());
+    out.varint(cold.expiring_);
+    out.varint(cold.expiring_bytes_);
+    out.varint(packed.state_bytes);
+    for (const std::uint64_t word : packed.digest.words) out.u64(word);
     out.varint(state.expiries_.packed_.objects);
     out.varint(state.expiries_.packed_.state_bytes);
     encode_vector(out,
@@ -73,9 +76,18 @@ bytes checkpoint_codec::totals_of(keyspace& state) {
     return out.take();
 }
 
+// Takes the packed keys out of a state. Its images then have the hot and the flat keys.
+keyspace::cold_pointer checkpoint_codec::take_packed(keyspace& state) {
+    keyspace::cold_pointer out = std::move(state.cold_);
+    if (out->flat_.records().empty()) return out;
+    state.cold_.reset(new cold_keys());
+    state.cold_->flat_ = std::exchange(out->flat_, {});
+    return out;
+}
+
 checkpoint_codec::encoder::encoder(keyspace frozen)
     : totals_(totals_of(frozen)), files_(files_of(frozen)), indexes_(std::move(frozen.indexes_)),
-      hidden_(std::exchange(frozen.expiries_.packed_, {}).keys), cold_(std::move(frozen.cold_)),
+      hidden_(std::exchange(frozen.expiries_.packed_, {}).keys), cold_(take_packed(frozen)),
       hot_(std::move(frozen), checkpoint_record_bytes), name_(cold_->written_.begin()),
       block_(cold_->table_.blocks().begin()), next_hidden_(hidden_.begin()) {}
 

@@ -5,7 +5,8 @@
 namespace weft {
 
 // A paged keyspace as a series of records: its hot keys, the names that hide packed forms, the table, the
-// indexes with their tables, and the sums of the cold keys. No block is read or written.
+// indexes with their tables, and the sums of the cold keys. Flat keys are saved as hot ones. No block is read
+// or written.
 class checkpoint_codec {
 public:
     using file_list = std::vector<std::shared_ptr<const block_source>>;
@@ -81,6 +82,7 @@ public:
     };
 
 private:
+    [[nodiscard]] static keyspace::cold_pointer take_packed(keyspace& state);
     [[nodiscard]] static bytes totals_of(keyspace& state);
     [[nodiscard]] static std::array<bool*, 4> flags_of(keyspace& state);
 };

@@ -1,4 +1,4 @@
-// How keys move between the tree and the blocks.
+// How keys move between the tree, the flat records and the blocks.
 #include "replica/state/paging/cold_keys.hpp"
 
 #include "replica/state/moved_documents.hpp"
@@ -71,8 +71,15 @@ struct cold_keys::batch {
     int sweeps = 0; // that have ended
 };
 
+void cold_keys::begin_packing(std::shared_ptr<key_cache> cache) {
+    WEFT_CHECK(!packs_keys());
+    cache_ = std::move(cache);
+    table_ = block_table(cache_->block_bytes(), nullptr);
+}
+
 std::uint64_t cold_keys::hot_bytes(const keyspace& of) const {
-    return of.state_bytes() - weight_.state_bytes + written_.size() * written_key_bytes;
+    return of.state_bytes() - weight_.state_bytes + (written_.size() * written_key_bytes) +
+           flat_.memory_bytes();
 }
 
 std::uint64_t cold_keys::evictable_bytes(const keyspace& of) const {
@@ -208,7 +215,7 @@ void cold_keys::thaw_for(keyspace& of, const operation& op) {
     constexpr std::size_t dropped_at_once = 32;
     if (table_.sink() != nullptr) table_.sink()->throw_if_failed();
     work_ += operation_work;
-    if (op.what == action::remove && op.path.size() == 1) {
+    if (op.what == action::remove && op.path.size() == 1 && packs_keys()) {
         if (removed_.size() >= dropped_at_once) drop_removed(of);
         removed_.emplace(op.path[0]);
     }
@@ -221,6 +228,9 @@ void cold_keys::thaw_for(keyspace& of, const operation& op) {
 void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
     pins_.is_whole_stale = true;
     end_growth(of);
+    if (unflattened_)
+        (void)unflattened_->find_or_insert(child_ref{key, {}}, [] { return no_payload{}; });
+    if (!packs_keys()) return void(thaw_flat(of, key));
     const std::size_t before = written_.size();
     usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
     used.is_recent = used.is_recent || is_used;
@@ -230,6 +240,7 @@ void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
         sweep_.growing_key = key;
         sweep_.grows_from_bytes = of.state_bytes();
     }
+    if (thaw_flat(of, key)) return;
     const key_block* block = written_.size() == before ? nullptr : table_.block_of(key);
     if (block == nullptr) return;
     work_ += thaw_work;
@@ -247,6 +258,58 @@ void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
     take(one);
 }
 
+bool cold_keys::thaw_flat(keyspace& of, std::string_view key) {
+    const std::optional<packed_key> flat = flat_.find(key);
+    if (!flat) return false;
+    keyspace one;
+    decode(*flat, one);
+    const std::string name(key); // `key` may lie in the entry that goes
+    const packed_key counted{.key = name, .state_bytes = flat->state_bytes};
+    thawed_bytes_ += counted.state_bytes;
+    flat_.erase(name); // first, because `adopt` thaws the key again
+    flat_weight_.subtract(adopt(of, counted, one));
+    return true;
+}
+
+bool cold_keys::flatten(keyspace& of, const std::string& key) {
+    const key_window entries = entries_of(of.root_, key);
+    if (!is_record(entries)) return false;
+    // The encoder comes first, because it gives up on a large map without a pass over it.
+    flat_tables::numbering numbers(flat_.tables());
+    const std::optional<bytes> content = encode_flat(
+        entries.at->value.as<map_store>(), of.expiries_.moments_of(of.root_, key), numbers);
+    if (!content || residence_of(of, key, entries).stays || !numbers.commit()) return false;
+    if (usage* used = written_.find(child_ref{key, {}})) {
+        set_staying(key, *used, 0);
+        *used = {};
+    }
+    const object_weight weight = take_out(of, key, weigh_entry(*entries.at)).first;
+    flat_.add(key, *content, weight.state_bytes);
+    flat_weight_.add(weight);
+    ++of.cold_objects_;
+    if (table_.block_of(key) == nullptr) written_.erase(child_ref{key, {}}); // no stale form
+    return true;
+}
+
+void cold_keys::flatten(keyspace& of) {
+    if (removed_.empty()) {
+        end_growth(of);
+    } else {
+        drop_removed(of);
+    }
+    std::vector<std::string> keys;
+    if (unflattened_) {
+        for (const auto& one : *unflattened_) keys.emplace_back(one.key.name());
+    } else {
+        for (const child_entry& one : of.root_.children()) {
+            if (one.key.type().kind == type_kind::map) keys.emplace_back(one.key.name());
+        }
+    }
+    for (const std::string& key : keys) (void)flatten(of, key);
+    unflattened_.emplace();
+    unpin();
+}
+
 block_reader cold_keys::read_for_thaw(const key_block& block, std::string_view key) try {
     return block_reader(block);
 } catch (...) {
@@ -255,7 +318,7 @@ block_reader cold_keys::read_for_thaw(const key_block& block, std::string_view k
 }
 
 // The indexes stay as they are, because they have cold keys, too.
-void cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& decoded) {
+object_weight cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& decoded) {
     const state_digest digest = of.digest();
     if (packed.is_hidden())
         of.expiries_.remove_packed({packed.moment_ms, child_key({packed.key, {}})},
@@ -271,9 +334,10 @@ void cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& de
     of.weight_.subtract(moved);
     weight_.subtract(moved);
     of.cold_objects_ -= decoded.objects();
-    if (packed.due_ms() == never_ms) return;
+    if (packed.due_ms() == never_ms) return moved;
     expiring_bytes_ -= packed.state_bytes;
     of.expiries_.count_cold(--expiring_, table_.next_ms());
+    return moved;
 }
 
 void cold_keys::thaw_due(keyspace& of, std::int64_t now_ms) {
@@ -291,6 +355,9 @@ std::optional<std::string> cold_keys::next_hot(const keyspace& of) const {
         out = at->key.name();
     if (const auto at = written_.lower_bound(hand);
         at != written_.end() && (!out || at->key.name() < *out))
+        out = at->key.name();
+    if (const auto at = flat_.from(sweep_.hand);
+        at != flat_.records().end() && (!out || at->key.name() < *out))
         out = at->key.name();
     return out;
 }
@@ -334,9 +401,11 @@ void cold_keys::evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_
     unpin();
 }
 
-// Packs the key unless it has to stay. Gives the bytes that it had to read.
+// Flattens or packs the key unless it has to stay. Gives the bytes that it had to read.
 std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_t now_ms,
                                batch& into) {
+    const bool was_flat = flat_.find(key).has_value();
+    if (was_flat) thaw(of, key, false);
     usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
     const bool is_recent = std::exchange(used.is_recent, false);
     if (is_recent) used.stays_until_ms = now_ms + large_key_stays_ms;
@@ -361,10 +430,30 @@ std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_
         used.why = *found.stays;
         set_staying(key, used, size);
         if (used.stays_until_ms <= now_ms) used.stays_until_ms = now_ms + large_key_stays_ms;
-    } else {
+    } else if (was_flat || !unflattened_ || !flatten(of, key)) {
         pack(of, key, of_objects, found.marks, into);
     }
     return size;
+}
+
+std::pair<object_weight, std::size_t> cold_keys::take_out(keyspace& of, const std::string& key,
+                                                          const object_weight& of_objects) {
+    const object_weight total = of.weight_;
+    if (of.may_hold_expiries()) of.put_moments(key, {});
+    object_weight moved = total;
+    moved.subtract(std::exchange(of.weight_, total));
+    moved.add(of_objects);
+    weight_.add(moved);
+    std::size_t live = 0;
+    for (key_window left = entries_of(of.root_, key); left.at != left.end;
+         left = entries_of(of.root_, key)) {
+        const child_ref name{key, left.at->key.type()};
+        live += left.at->value.live() ? 1 : 0;
+        of.root_.erase(name);
+        if (name.type.kind == type_kind::sorted_set)
+            of.orders_.after_change(of.root_, {&name.name, 1});
+    }
+    return {moved, live};
 }
 
 void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& of_objects,
@@ -377,24 +466,10 @@ void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& 
 
     const bool is_hidden = (marks & mark_hidden) != 0;
     const version_vector hidden_dots = is_hidden ? of.expiries_.hidden_dots() : version_vector();
-    const object_weight total = of.weight_;
-    if (of.may_hold_expiries()) of.put_moments(key, {});
-    object_weight moved = total;
-    moved.subtract(std::exchange(of.weight_, total));
-    moved.add(of_objects);
-    weight_.add(moved);
+    const auto [moved, live] = take_out(of, key, of_objects);
     if (moment_ms != never_ms && !is_hidden) {
         ++expiring_;
         expiring_bytes_ += moved.state_bytes;
-    }
-    std::size_t live = 0;
-    for (key_window left = entries_of(of.root_, key); left.at != left.end;
-         left = entries_of(of.root_, key)) {
-        const child_ref name{key, left.at->key.type()};
-        live += left.at->value.live() ? 1 : 0;
-        of.root_.erase(name);
-        if (name.type.kind == type_kind::sorted_set)
-            of.orders_.after_change(of.root_, {&name.name, 1});
     }
     written_.erase(child_ref{key, {}});
     if (is_hidden) {
@@ -423,7 +498,8 @@ void cold_keys::flush(keyspace& of, batch& packed) {
 
 bool cold_keys::is_unknown(const keyspace& of, std::string_view key) const {
     const key_window hot = entries_of(of.root_, key);
-    return hot.at == hot.end && !is_written(key) && table_.block_of(key) == nullptr;
+    return hot.at == hot.end && !is_written(key) && !flat_.find(key) &&
+           table_.block_of(key) == nullptr;
 }
 
 std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_store& objects,
@@ -470,7 +546,8 @@ void cold_keys::list_counted(keyspace& of, std::span<const packed_key> keys) {
 
 void cold_keys::check_invariants(const keyspace& of) const {
     table_.check_invariants();
-    cache_->check_invariants();
+    flat_.check_invariants();
+    if (cache_) cache_->check_invariants();
     std::uint64_t staying = 0;
     std::uint64_t large = 0;
     for (const auto& one : written_) {
@@ -483,8 +560,14 @@ void cold_keys::check_invariants(const keyspace& of) const {
     for (const std::string& key : removed_) WEFT_CHECK(is_written(key));
     const keyspace all = keyspace(of).whole(); // that checks the sums
     all.check_invariants();
-    table_.for_each({}, [&](const packed_key& one) {
-        if (is_written(one.key)) return true;
+    std::string last;
+    object_weight flat;
+    for_each({}, {}, [&](const packed_key& one) {
+        WEFT_CHECK(std::exchange(last, one.key) < one.key);
+        for (key_window left = entries_of(all.root_, one.key); one.is_flat() && left.at != left.end;
+             ++left.at)
+            flat.digest.add(weigh_entry(*left.at).digest);
+        flat.state_bytes += one.is_flat() ? one.state_bytes : 0;
         const key_window hot = entries_of(of.root_, one.key);
         const residence found = residence_of(all, one.key, entries_of(all.root_, one.key));
         WEFT_CHECK(hot.at == hot.end && !found.stays &&
@@ -504,6 +587,7 @@ void cold_keys::check_invariants(const keyspace& of) const {
         }
         return true;
     });
+    WEFT_CHECK(flat == flat_weight_);
 }
 
 } // namespace weft

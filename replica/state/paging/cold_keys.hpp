@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/state/paging/flat_keys.hpp"
 #include "replica/state/paging/key_cache.hpp"
 #include "replica/state/paging/residence.hpp"
 #include "replica/state/paging/staying_keys.hpp"
@@ -11,29 +12,33 @@
 // Paging keeps a state in a fraction of its usual memory. docs/internals/decisions/0023-packed-keys.md says
 // why.
 //
-// The tree of a keyspace has the *hot* keys. All others are *cold*: they lie packed in the blocks of a table.
+// The tree of a keyspace has the *hot* keys. All others are *cold*. A cold key is *flat*, which is one
+// string of bytes in memory (flat/flat_record.hpp), or it lies *packed* in the blocks of a table. Only a
+// state with a budget has blocks.
 //
 //   write    first *thaws* its key, which moves the whole key to the tree. Its packed form is then stale
-//   read     of a cold key decodes it into a keyspace of its own. That is cached, and *pinned* for the reader
+//   read     of a cold key decodes it into a keyspace of its own. That is *pinned* for the reader, and cached
+//            if the key is packed
 //   walk     takes *windows*: stretches of the tree, or a few decoded keys
 //   scan     takes windows, too, but leaves records packed until a field is read: scan_cursor.hpp
-//   evict    a hand sweeps over the hot keys, and packs those that were not written since its last pass
+//   evict    a hand sweeps over the hot keys, and packs those that were not written since its last pass. If
+//            the state has flat records, it first flattens what it can, and packs that at its next pass
 //   job      builds a state of its own by the same writes, and evicts from it: job_pager.hpp
 //   load     of an image beyond the budget keeps the bytes of most keys as they come: part_loader.cpp
 //
 // What must stay true:
 //
-//   1  A key is wholly hot or wholly cold.
-//   2  Digests, counts, images, events and conflicts are the same under every budget.
+//   1  A key is wholly hot, wholly flat or wholly packed.
+//   2  Digests, counts, images, events and conflicts are the same under every budget, flat or not.
 //   3  Readers change no keyspace. Nothing is evicted while a local change is open, or a reader is inside.
 //   4  Blocks never change, so copies of a keyspace share them.
 //   5  The keys that keyspace::resident names are never cold.
 //   6  An unreadable key is never taken for an absent one: unreadable_block is thrown, and the replica stops.
 namespace weft {
 
-// Packed records that follow one another.
+// Cold records that follow one another.
 struct record_run {
-    block_reader block; // has their bytes
+    std::optional<block_reader> block = {}; // has their bytes, unless they are flat
     std::vector<packed_key> records = {};
 };
 
@@ -46,8 +51,12 @@ struct scan_window {
 // The cold part of one keyspace, which each function takes as `of`. Const functions: from any thread.
 class cold_keys {
 public:
+    // It has only flat keys, until `begin_packing`.
+    cold_keys() : table_(0, nullptr) {}
     cold_keys(std::shared_ptr<key_cache> cache, std::shared_ptr<block_sink> sink)
         : cache_(std::move(cache)), table_(cache_->block_bytes(), std::move(sink)) {}
+
+    [[nodiscard]] bool packs_keys() const { return cache_ != nullptr; }
 
     // ---- cold_reads.cpp
 
@@ -68,7 +77,7 @@ public:
     // a block with another kind of key, or with a hot key in its range, and soon after `most` records.
     [[nodiscard]] std::size_t skip_records(const keyspace& of, std::string& first,
                                            std::string_view end, std::size_t most) const;
-    // Null unless the key is a packed record, and `decoded` would cost more.
+    // Null unless the key is a cold record, and `decoded` would cost more.
     [[nodiscard]] std::shared_ptr<const record_run> record(std::string_view key) const;
     [[nodiscard]] const keyspace& whole(const keyspace& of) const;
     [[nodiscard]] std::vector<std::string> keys_from(std::string_view first,
@@ -76,9 +85,9 @@ public:
     // The last cold key above `floor` and below `end`, or else `floor`.
     [[nodiscard]] std::string last_key_between(std::string_view floor, std::string_view end) const;
     // These two read a block at most, and decode nothing.
-    [[nodiscard]] bool is_cold(std::string_view key) const { return has_marks(key, 0); }
+    [[nodiscard]] bool is_packed(std::string_view key) const { return has_marks(key, 0); }
     [[nodiscard]] bool is_hidden(std::string_view key) const { return has_marks(key, mark_hidden); }
-    // The size of the block that a write of that key may unpack; 0 if there is none.
+    // The size of the block or flat record that a write of that key may unpack; 0 if there is none.
     [[nodiscard]] std::uint64_t block_bytes_of(std::string_view key) const;
     // Visits the cold keys with one of these marks, in order.
     void for_each_marked(std::uint8_t marks,
@@ -88,6 +97,10 @@ public:
 
     // ---- cold_keys.cpp
 
+    void begin_packing(std::shared_ptr<key_cache> cache);
+    // As in keyspace.
+    void flatten(keyspace& of);
+    [[nodiscard]] bool is_flattened() const { return unflattened_ && unflattened_->empty(); }
     // Makes the key hot, also if it does not exist. `is_used`: the hand passes it once.
     void thaw(keyspace& of, std::string_view key, bool is_used);
     void thaw_for(keyspace& of, const operation& op);
@@ -109,10 +122,10 @@ public:
     void set_sink(std::shared_ptr<block_sink> sink) { table_.set_sink(std::move(sink)); }
     void set_listener(sibling_listener* listener) { listener_.one = listener; }
     [[nodiscard]] const unpackable_memory& staying() const { return sweep_.staying.all(); }
-    // Of the hot keys, and of what the indexes have in memory.
+    // Of the hot and flat keys, and of what the indexes have in memory.
     [[nodiscard]] std::uint64_t evictable_bytes(const keyspace& of) const;
     [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
-        return hot_bytes(of) + table_.memory_bytes();
+        return hot_bytes(of) + table_.memory_bytes() + flat_.tables().memory_bytes();
     }
     // Of the large keys that wait for the end of their time.
     [[nodiscard]] std::uint64_t large_bytes() const { return sweep_.large_bytes; }
@@ -120,12 +133,13 @@ public:
     [[nodiscard]] std::uint64_t reserved_bytes() const;
     [[nodiscard]] const object_weight& weight() const { return weight_; }
     [[nodiscard]] const block_table& table() const { return table_; }
+    [[nodiscard]] const flat_keys& flat() const { return flat_; }
     // Grows with what a checkpoint would save: each unit is about a microsecond of a replay.
     [[nodiscard]] std::uint64_t work() const { return work_; }
     // The sizes of all keys that were ever thawed.
     [[nodiscard]] std::uint64_t thawed_bytes() const { return thawed_bytes_; }
     void note_indexed(const field_index& built, std::size_t keys);
-    bool release(std::size_t& left) { return table_.release(left); }
+    bool release(std::size_t& left) { return table_.release(left) && flat_.release(left); }
     void check_invariants(const keyspace& of) const;
 
 private:
@@ -181,9 +195,17 @@ private:
     [[nodiscard]] bool is_written(std::string_view key) const {
         return written_.find(child_ref{key, {}}) != nullptr;
     }
-    // Whether the key is cold, and has all these marks.
+    // As block_table::for_each, over all cold keys, and without stale forms.
+    void for_each(std::string_view first, const std::function<bool(std::string_view)>& ends,
+                  const block_table::visitor& visit) const;
+    // The lesser of `end` and the first flat key from `first` on.
+    [[nodiscard]] std::string_view end_before_flat(std::string_view first,
+                                                   std::string_view end) const;
+    [[nodiscard]] scan_window scan_block(std::string_view first, std::string_view end) const;
+    [[nodiscard]] scan_window scan_flat(std::string_view first, std::string_view end) const;
+    // Whether the key is packed, and has all these marks.
     [[nodiscard]] bool has_marks(std::string_view key, std::uint8_t marks) const;
-    [[nodiscard]] std::uint64_t hot_bytes(const keyspace& of) const;
+    [[nodiscard]] std::uint64_t hot_bytes(const keyspace& of) const; // with the flat keys
     void set_staying(std::string_view key, usage& used, std::uint64_t size);
     [[nodiscard]] bool has_room_for_large(std::uint64_t slack_bytes) const;
     void end_growth(const keyspace& of);
@@ -192,7 +214,14 @@ private:
     void pack_indexes(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes);
     void drop_removed(const keyspace& of);
     [[nodiscard]] block_reader read_for_thaw(const key_block& block, std::string_view key);
-    void adopt(keyspace& of, const packed_key& packed, const keyspace& decoded);
+    // Gives the key's weight.
+    object_weight adopt(keyspace& of, const packed_key& packed, const keyspace& decoded);
+    // These two give false if the key is not flat, or cannot become so.
+    bool thaw_flat(keyspace& of, std::string_view key);
+    bool flatten(keyspace& of, const std::string& key);
+    // Removes a key from the tree, and counts it as cold. Gives its weight, and its live objects.
+    std::pair<object_weight, std::size_t> take_out(keyspace& of, const std::string& key,
+                                                   const object_weight& of_objects);
     [[nodiscard]] std::optional<std::string> next_hot(const keyspace& of) const;
     [[nodiscard]] std::uint64_t visit(keyspace& of, const std::string& key, std::int64_t now_ms,
                                       batch& into);
@@ -200,12 +229,17 @@ private:
               std::uint8_t marks, batch& into);
     static void flush(keyspace& of, batch& packed);
 
-    std::shared_ptr<key_cache> cache_;
+    std::shared_ptr<key_cache> cache_; // null without a budget
     block_table table_;
-    // The keys that were thawed, also removed ones. The table has no other key that is hot.
+    flat_keys flat_;
+    // The keys that were thawed since the last `flatten`. Nothing before the first one.
+    std::optional<ordered_map<child_key, no_payload, child_less>> unflattened_;
+    // With a budget, the keys that were thawed, also removed ones. The table has no other key that is hot or
+    // flat.
     ordered_map<child_key, usage, child_less> written_;
-    object_weight weight_;     // of the cold keys
-    std::size_t expiring_ = 0; // how many of them have a moment
+    object_weight flat_weight_; // of the flat keys
+    object_weight weight_;      // of all cold keys
+    std::size_t expiring_ = 0;  // how many of them have a moment
     std::uint64_t expiring_bytes_ = 0;
     std::set<std::string> removed_; // a few keys that lost something, and whose stale form is to go
     sweep sweep_;

@@ -2,8 +2,12 @@
 #include "base/reserved_key.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 
+#include <algorithm>
+
 namespace weft {
 namespace {
+
+constexpr std::size_t usual_run_records = 16;
 
 read_scope*& innermost_scope() {
     thread_local read_scope* scope = nullptr;
@@ -48,10 +52,37 @@ void cold_keys::decode(const packed_key& packed, keyspace& into) {
         into.expiries_.hide_upto(into.root_, into.weight_, packed.moment_ms, {});
 }
 
+void cold_keys::for_each(std::string_view first, const std::function<bool(std::string_view)>& ends,
+                         const block_table::visitor& visit) const {
+    auto flat = flat_.from(first);
+    bool goes_on = true;
+    auto reaches = [&](std::string_view key) { return goes_on = !ends || !ends(key); };
+    auto visit_flat_below = [&](std::string_view end) {
+        for (; goes_on && flat != flat_.records().end() && flat->key.name() < end; ++flat)
+            goes_on = reaches(flat->key.name()) && visit(flat_.as_cold(*flat));
+        return goes_on;
+    };
+    table_.for_each(
+        first, [&](std::string_view key) { return !visit_flat_below(key) || !reaches(key); },
+        [&](const packed_key& one) { return goes_on = is_written(one.key) || visit(one); });
+    (void)visit_flat_below("\xFF"); // no key has this byte
+}
+
+std::string_view cold_keys::end_before_flat(std::string_view first, std::string_view end) const {
+    const auto flat = flat_.from(first);
+    return flat == flat_.records().end() ? end : std::min(end, flat->key.name());
+}
+
 std::shared_ptr<const keyspace> cold_keys::decoded(std::string_view key, bool counts) const {
-    const key_block* block = is_written(key) ? nullptr : table_.block_of(key);
+    const std::optional<packed_key> flat = flat_.find(key);
+    const key_block* block = flat || is_written(key) ? nullptr : table_.block_of(key);
     auto known = block == nullptr ? nullptr : cache_->find(*block, key, false);
-    if (counts && !is_reserved(key)) cache_->count_read(block == nullptr || known);
+    if (counts && cache_ && !is_reserved(key)) cache_->count_read(block == nullptr || known);
+    if (flat) {
+        auto out = std::make_shared<keyspace>();
+        decode(*flat, *out);
+        return out;
+    }
     if (block == nullptr || known) return known;
     block_reader in(*block);
     const auto packed = in.find(key);
@@ -65,12 +96,16 @@ std::shared_ptr<const keyspace> cold_keys::decoded(std::string_view key, bool co
 }
 
 std::shared_ptr<const record_run> cold_keys::record(std::string_view key) const {
+    if (const std::optional<packed_key> flat = flat_.find(key)) {
+        if (cache_) cache_->count_read(true);
+        return std::make_shared<const record_run>(record_run{.records = {*flat}});
+    }
     const key_block* block = is_written(key) ? nullptr : table_.block_of(key);
     if (block == nullptr || block->raw_bytes >= large_key_bytes / 4 ||
         cache_->find(*block, key, false))
         return nullptr;
     record_run out{block_reader(*block)};
-    const auto packed = out.block.find(key);
+    const auto packed = out.block->find(key);
     if (!packed || !packed->is_record()) return nullptr;
     cache_->count_read(false);
     out.records = {*packed};
@@ -92,7 +127,7 @@ const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) c
         return known != last->older.end() ? *known->second : scope->pin(key, decoded(key));
     }
     // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): `of` owns this object
-    if (is_written(key)) return of;
+    if ((!packs_keys() || is_written(key)) && !flat_.find(key)) return of;
     const std::lock_guard hold(pins_.mutex);
     if (const auto known = pins_.keys.find(key); known != pins_.keys.end()) return *known->second;
     auto fresh = decoded(key, false);
@@ -113,12 +148,12 @@ key_window cold_keys::window(const keyspace& of, std::string_view first, std::st
         if (is_behind) out.next = key;
         return is_behind;
     };
-    table_.for_each(first, ends_before, [&](const packed_key& one) {
+    for_each(first, ends_before, [&](const packed_key& one) {
         if (ends && ends(one)) {
             out.next = one.key;
             return false;
         }
-        if (is_written(one.key) || (!some && takes && takes(one.parts))) return true;
+        if (!some && !one.is_flat() && takes && takes(one.parts)) return true;
         if (!some) some = std::make_shared<keyspace>();
         decode(one, *some);
         size += one.state_bytes;
@@ -135,39 +170,56 @@ key_window cold_keys::window(const keyspace& of, std::string_view first, std::st
     return out;
 }
 
+// The records from `first` on that lie in one block. No hot or flat key may lie before `end`.
+scan_window cold_keys::scan_block(std::string_view first, std::string_view end) const {
+    const auto block = table_.blocks().lower_bound(child_ref{first, {}});
+    if (block == table_.blocks().end() ||
+        (block->value.has_one_key ? block->key.name() : first) >= end)
+        return {};
+    record_run run{block_reader(block->value)};
+    run.records.reserve(usual_run_records);
+    auto written = written_.lower_bound(child_ref{first, {}}); // cheaper than a lookup of each key
+    std::optional<packed_key> one;
+    while ((one = run.block->next()) && one->key < end) {
+        while (written != written_.end() && written->key.name() < one->key) ++written;
+        if (one->key < first || (written != written_.end() && written->key.name() == one->key))
+            continue;
+        if (!one->is_record()) break;
+        run.records.push_back(*one);
+    }
+    if (run.records.empty()) return {};
+    scan_window out;
+    out.entries.next = one ? std::min(one->key, end) : block->key.name();
+    if (!one) out.entries.next += '\0';
+    out.run = std::make_shared<const record_run>(std::move(run));
+    return out;
+}
+
+// The same for the flat keys with which the cold ones begin. No hot key may lie before `end`.
+scan_window cold_keys::scan_flat(std::string_view first, std::string_view end) const {
+    if (end_before_flat(first, end) == end) return {};
+    record_run run;
+    for_each(
+        first, [&](std::string_view key) { return key >= end; },
+        [&](const packed_key& one) {
+            if (one.is_flat()) run.records.push_back(one);
+            return one.is_flat() && run.records.size() < 2 * usual_run_records;
+        });
+    if (run.records.empty()) return {};
+    scan_window out;
+    out.entries.next = std::string(run.records.back().key) + '\0';
+    out.run = std::make_shared<const record_run>(std::move(run));
+    return out;
+}
+
 scan_window cold_keys::scan(const keyspace& of, std::string_view first,
                             std::string_view end) const {
-    constexpr std::size_t usual_records = 16;
     const auto hot = of.root_.children().lower_bound(child_ref{first, before_all_types});
     const std::string_view cold_end =
         hot == key_window::place() ? end : std::min(end, hot->key.name());
-    scan_window out;
-    if (const auto block = table_.blocks().lower_bound(child_ref{first, {}});
-        block != table_.blocks().end() &&
-        (block->value.has_one_key ? block->key.name() : first) < cold_end) {
-        record_run run{block_reader(block->value)};
-        run.records.reserve(usual_records);
-        auto written =
-            written_.lower_bound(child_ref{first, {}}); // cheaper than a lookup of each key
-        std::optional<packed_key> one;
-        while ((one = run.block.next()) && one->key < cold_end) {
-            while (written != written_.end() && written->key.name() < one->key) ++written;
-            if (one->key < first || (written != written_.end() && written->key.name() == one->key))
-                continue;
-            if (!one->is_record()) break;
-            run.records.push_back(*one);
-        }
-        if (!run.records.empty()) {
-            out.entries.next = one ? std::min(one->key, cold_end) : block->key.name();
-            if (!one) out.entries.next += '\0';
-            out.run = std::make_shared<const record_run>(std::move(run));
-        }
-    }
-    if (!out.run) {
-        out.entries = window(of, first, end, {}, [&](const packed_key& one) {
-            return one.is_record() && !is_written(one.key);
-        });
-    }
+    scan_window out = scan_block(first, end_before_flat(first, cold_end));
+    if (!out.run) out = scan_flat(first, cold_end);
+    if (!out.run) out.entries = window(of, first, end, {}, &packed_key::is_record);
     if (out.entries.next >= end) out.entries.next.clear();
     return out;
 }
@@ -186,6 +238,7 @@ std::size_t cold_keys::skip_records(const keyspace& of, std::string& first, std:
         end = std::min(end, hot->key.name());
     if (const auto written = written_.lower_bound(child_ref{first, {}}); written != written_.end())
         end = std::min(end, written->key.name());
+    end = end_before_flat(first, end);
     std::size_t out = 0;
     std::string_view last;
     for (; out < most && at != blocks.end() && at->value.has_only_records && at->key.name() < end;
@@ -203,8 +256,7 @@ const keyspace& cold_keys::whole(const keyspace& of) const {
         hold.unlock();
         auto all = std::make_shared<keyspace>(of);
         const keyspace::cold_pointer left = std::move(all->cold_);
-        table_.for_each({}, [&](const packed_key& packed) {
-            if (is_written(packed.key)) return true;
+        for_each({}, {}, [&](const packed_key& packed) {
             keyspace one;
             decode(packed, one);
             left->adopt(*all, packed, one);
@@ -234,13 +286,20 @@ std::vector<std::string> cold_keys::keys_from(std::string_view first, std::size_
             for (block_reader in(at->value); const auto one = in.next();) take(one->key);
         }
     }
+    const std::size_t packed = out.size();
+    for (auto at = flat_.from(first); at != flat_.records().end() && out.size() - packed < count;
+         ++at)
+        out.emplace_back(at->key.name());
+    std::ranges::inplace_merge(out, out.begin() + static_cast<std::ptrdiff_t>(packed));
+    out.resize(std::min(out.size(), count));
     return out;
 }
 
 std::string cold_keys::last_key_between(std::string_view floor, std::string_view end) const {
     const block_table::block_map& blocks = table_.blocks();
     const auto around = blocks.lower_bound(child_ref{end, {}});
-    std::string out(floor);
+    const auto* flat = flat_.records().last_below(child_ref{end, {}});
+    std::string out(flat == nullptr ? floor : std::max(floor, flat->key.name()));
     for (const auto* block = around == blocks.end() ? blocks.last() : &*around;
          block != nullptr && block->key.name() > out; block = blocks.last_below(block->key)) {
         auto take = [&](std::string_view key) {
@@ -265,6 +324,7 @@ bool cold_keys::has_marks(std::string_view key, std::uint8_t marks) const {
 }
 
 std::uint64_t cold_keys::block_bytes_of(std::string_view key) const {
+    if (const std::optional<packed_key> flat = flat_.find(key)) return flat->parts.size();
     const key_block* block = is_written(key) ? nullptr : table_.block_of(key);
     return block == nullptr ? 0 : block->raw_bytes;
 }

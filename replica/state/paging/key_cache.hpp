@@ -51,7 +51,7 @@ public:
     // Whether a state stays unpacked, whatever its size. Packed keys that expire reserve their memory, so
     // packing would only slow down a state that has little else.
     [[nodiscard]] bool exempts(const keyspace& state) const {
-        return is_default_ && !state.is_paged() &&
+        return is_default_ && !state.packs_keys() &&
                10 * state.expiries().size() > 9 * state.stored_objects();
     }
     void count(const cache_usage& before, const cache_usage& after);

@@ -1,5 +1,7 @@
 #include "replica/state/paging/packed_key.hpp"
 
+#include "base/check.hpp"
+#include "replica/state/flat/flat_record.hpp"
 #include "replica/state/paging/block_source.hpp"
 #include "replica/state/paging/part_inserter.hpp"
 #include "replica/state/part_codec.hpp"
@@ -47,15 +49,28 @@ bool add_packed_parts(byte_view parts, map_store& into, std::size_t top, expiry_
     return next_name(in);
 }
 
+decoded_record tree_of_flat(const packed_key& flat, const field_filter& wanted) {
+    std::optional<decoded_record> out = decode_flat(flat.parts, *flat.tables, wanted);
+    WEFT_CHECK(out.has_value()); // this process has encoded it
+    return std::move(*out);
+}
+
 } // namespace
 
 expiry_store packed_key::decode(map_store& root) const {
+    if (is_flat()) {
+        decoded_record whole = tree_of_flat(*this, {});
+        const child_ref name{key, {type_kind::map}};
+        root.settle(name, root.append(name, std::move(whole.map)), false);
+        return std::move(whole.moments);
+    }
     expiry_store moments;
     if (!add_packed_parts(parts, root, 0, &moments)) source->reject();
     return moments;
 }
 
 object packed_key::decode_fields(const field_filter& wanted) const {
+    if (is_flat()) return tree_of_flat(*this, wanted).map;
     object out{map_store()};
     byte_view left = parts;
     for (byte_reader sizes(field_sizes); !sizes.at_end();) {

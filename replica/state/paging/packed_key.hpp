@@ -7,6 +7,7 @@
 namespace weft {
 
 class block_source;
+class flat_tables;
 
 // Selects fields of a map by their names.
 using field_filter = std::function<bool(std::string_view name)>;
@@ -17,7 +18,7 @@ inline constexpr std::uint8_t mark_siblings = 1; // a register has concurrent wr
 inline constexpr std::uint8_t mark_mv_siblings = 2;
 inline constexpr std::uint8_t mark_hidden = 4; // it is a document that a move has emptied
 
-// All objects and moments of one key. It borrows its bytes.
+// All objects and moments of one cold key. It borrows its bytes.
 struct packed_key {
     std::string_view key;
     byte_view parts = {}; // as a state image has them; empty if the key is gone
@@ -27,9 +28,11 @@ struct packed_key {
     byte_view field_sizes = {};
     const block_source* source = nullptr; // of a key that was read; it rejects a malformed one
     std::uint8_t marks = 0;
+    const flat_tables* tables = nullptr; // if set, `parts` is a flat record
 
+    [[nodiscard]] bool is_flat() const { return tables != nullptr; }
     // Whether its only object is a map that readers see.
-    [[nodiscard]] bool is_record() const { return !field_sizes.empty(); }
+    [[nodiscard]] bool is_record() const { return is_flat() || !field_sizes.empty(); }
     // Whether readers do not see it, as with a document that was moved away.
     [[nodiscard]] bool is_hidden() const { return (marks & mark_hidden) != 0; }
     // When it has to be unpacked, because it expires.

@@ -1,8 +1,9 @@
 // Three simulated members write all types concurrently. Their logs are then applied to a plain keyspace, and
-// to one that packs keys at random. No reader may see a difference.
+// to one that packs or flattens keys at random. No reader may see a difference.
 #include "include/weft/weft.hpp"
 #include "replica/state/digest_ranges.hpp"
 #include "replica/state/paging/cold_keys.hpp"
+#include "replica/state/scan_cursor.hpp"
 #include "replica/state/state_join.hpp"
 #include "replica/state/undo_log.hpp"
 #include "simulator/simulation.hpp"
@@ -133,6 +134,16 @@ struct twin_states {
             BOOST_REQUIRE(!all.empty() && key == all.back());
         BOOST_REQUIRE(all.empty());
 
+        auto scanned = [&](const keyspace& state) {
+            std::vector<std::pair<std::string, object>> out;
+            for (scan_cursor at(state, first, "k7"); at; ++at) {
+                if (at->type().kind != type_kind::expiry)
+                    out.emplace_back(at->key(), at->entry().value);
+            }
+            return out;
+        };
+        BOOST_REQUIRE(scanned(paged) == scanned(plain));
+
         auto digests = [&](const keyspace& state) {
             digest_count counted(state, {{"", first}, {first, "k6"}, {"k6", ""}}, 4);
             while (!counted.done()) counted.step(1 + dice.below(20));
@@ -183,8 +194,15 @@ struct twin_states {
     }
 };
 
+// How likely a state does these after a change.
+struct paging_chances {
+    double evicts = 0.1;
+    double flattens = 0;
+};
+
 // Gives copies from along the way.
-std::vector<twin_states> replay(const run_list& log, random_generator& dice) {
+std::vector<twin_states> replay(const run_list& log, random_generator& dice,
+                                const paging_chances& chances = {}) {
     const auto cache = std::make_shared<key_cache>(std::uint64_t{512} << dice.below(9));
     twin_states now;
     std::vector<twin_states> copies;
@@ -200,7 +218,8 @@ std::vector<twin_states> replay(const run_list& log, random_generator& dice) {
                 now.apply(op, {header.origin, counter++}, change.stamp, causes[header.origin]);
             now.pass_time(static_cast<std::int64_t>(change.stamp.ms())); // it also steps back
             if (dice.chance(0.1)) now.remove_and_roll_back("k" + std::to_string(dice.below(60)));
-            if (dice.chance(0.1)) now.paged.evict(cache, 0, dice.below(30'000), 0);
+            if (dice.chance(chances.evicts)) now.paged.evict(cache, 0, dice.below(30'000), 0);
+            if (dice.chance(chances.flattens)) now.paged.flatten();
         }
         if (now.paged.objects() > 10) index.build(now.paged, 2);
         if (dice.chance(0.1)) copies.push_back(now);
@@ -304,6 +323,30 @@ BOOST_AUTO_TEST_CASE(packing_cannot_be_observed) {
             packed += packed_objects(mine.paged);
         }
         BOOST_TEST((packed > 0U && packed_by_joins > 0U));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(flattening_cannot_be_observed) {
+    constexpr std::array<paging_chances, 3> all{{{0, 1}, {0.1, 1}, {0.1, 0.02}}};
+    for (std::uint64_t seed = 1; seed <= 9; ++seed) {
+        BOOST_TEST_INFO_SCOPE("seed " << seed);
+        random_generator dice(seed);
+        const paging_chances& chances = all.at(seed % all.size());
+        const auto logs = two_logs(dice);
+        const auto others = replay(logs[1], dice, chances);
+        std::size_t flat = 0;
+        std::size_t blocks = 0;
+        for (const twin_states& mine : replay(logs[0], dice, chances)) {
+            const twin_states& theirs = others[dice.below(others.size())];
+            mine.compare();
+            mine.compare_walks(dice);
+            (void)compare_joins(mine, theirs, dice);
+            compare_differences(mine, theirs, dice.next());
+            if (!mine.paged.is_paged()) continue;
+            flat += mine.paged.cold()->flat().records().size();
+            blocks += mine.paged.cold()->table().blocks().size();
+        }
+        BOOST_TEST((flat > 0U && (blocks > 0U) == (chances.evicts > 0)));
     }
 }
 

@@ -155,6 +155,23 @@ BOOST_AUTO_TEST_CASE(state_bytes_are_the_memory_of_a_state_within_a_quarter) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_flat_order_takes_at_most_450_bytes) {
+    sim::simulation world({});
+    sim::host& a = world.add({.name = "a"});
+    a.start().value();
+    for (std::size_t i = 0; i < objects; ++i)
+        a->documents<bench::order>("order:").put(bench::order_key(i), bench::order_of(i)).value();
+    std::optional<keyspace> flat = a->freeze()->view().objects;
+    flat->flatten();
+    const auto counted = static_cast<double>(flat->memory_bytes());
+    const std::int64_t before = allocated_bytes;
+    flat.reset();
+    const auto freed = static_cast<double>(before - allocated_bytes);
+    BOOST_TEST_MESSAGE("bytes of a flat order: " << freed / objects);
+    BOOST_TEST(freed / objects <= 450);
+    BOOST_TEST((counted / freed > 0.75 && counted / freed < 1.25), counted / freed);
+}
+
 BOOST_AUTO_TEST_CASE(open_conflicts_are_counted_within_a_quarter) {
     keyspace state;
     for (std::size_t i = 0; i < objects; ++i) {

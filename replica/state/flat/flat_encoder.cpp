@@ -1,0 +1,236 @@
+// How a tree becomes a flat record.
+#include "replica/state/flat/flat_record.hpp"
+#include "replica/state/flat/limits.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace weft {
+namespace {
+
+// No cell takes less, with its end.
+constexpr std::size_t cell_bytes_min = 4;
+constexpr std::size_t cells_max = limits::flat_record_bytes_max / cell_bytes_min;
+
+struct dated_dot {
+    dot at;
+    hlc stamp;
+};
+
+// Whether the object is too large for a cell, as far as that shows without a pass over it.
+bool exceeds_any_cell(const object& leaf) {
+    constexpr std::size_t sequence_bytes_max = 16 * limits::flat_record_bytes_max;
+    if (const auto* writes = leaf.writes())
+        return std::ranges::any_of(*writes, [](const auto& one) {
+            return one.payload.content.content_bytes() > limits::flat_record_bytes_max;
+        });
+    if (const auto* items = std::get_if<sequence_store>(&leaf.data()))
+        return items->items().state_bytes() > sequence_bytes_max;
+    auto are_many = [](const auto& elements) {
+        std::size_t size = 0;
+        return std::ranges::any_of(elements, [&](const auto& one) {
+            return (size += cell_bytes_min + one.key.content_bytes()) >
+                   limits::flat_record_bytes_max;
+        });
+    };
+    if (const auto* adds = std::get_if<add_wins_store<value>>(&leaf.data())) return are_many(*adds);
+    const auto* marks = std::get_if<remove_wins_elements>(&leaf.data());
+    return marks != nullptr && are_many(marks->marks());
+}
+
+// Whether one insertion of all its elements, under its only dot, would make this list.
+bool is_only_appended(const sequence_store& list) {
+    if (list.written().size() != 1 || list.items().has_moved_objects()) return false;
+    item_id next{author_of(list.written().begin()->at.replica), 0};
+    bool out = true;
+    list.items().for_each_run([&](const item_run& run) {
+        const item_id last = next.clock == 0 ? no_item : item_id{next.author, next.clock - 1};
+        out = out && run.kind == item_kind::element && !run.deleted && run.first == next &&
+              run.after == last && run.before == no_item;
+        next.clock += run.items();
+    });
+    return out;
+}
+
+// Nothing if the object cannot lie in a cell.
+std::optional<cell_form> cell_form_of(const child_entry& one) {
+    const type_kind kind = one.key.type().kind;
+    if (kind == type_kind::map) return cell_form::map;
+    if (is_container(kind) || exceeds_any_cell(one.value)) return std::nullopt;
+    if (const auto* writes = one.value.writes()) {
+        if (writes->size() > 1) return std::nullopt;
+        if (one.value.summed() != nullptr) return cell_form::sums;
+        if (any_present(*writes)) return cell_form::write;
+    }
+    return kind == type_kind::list && is_only_appended(one.value.as<sequence_store>())
+               ? cell_form::list
+               : cell_form::saved;
+}
+
+// Most cells are of the change that has created the record. It looks at `left` objects at most.
+void find_oldest_write(const map_store& in, std::size_t& left, std::optional<dated_dot>& out) {
+    for (auto at = in.children().begin(); left > 0 && at != in.children().end(); ++at) {
+        --left;
+        if (const auto* below = std::get_if<map_store>(&at->value.data()))
+            find_oldest_write(*below, left, out);
+        const auto* writes = std::get_if<register_store<value>>(&at->value.data());
+        if (writes == nullptr || writes->empty()) continue;
+        const auto& one = *writes->begin();
+        if (!out || std::tie(one.payload.at, one.at) < std::tie(out->stamp, out->at))
+            out = {one.at, one.payload.at};
+    }
+}
+
+class table_writer {
+public:
+    byte_writer cells;
+
+    void end_cell() { ends_.push_back(cells.size()); }
+    [[nodiscard]] bool is_too_large() const { return cells.size() > limits::flat_record_bytes_max; }
+    void write_to(byte_writer& out, std::size_t head) const {
+        auto u16 = [&out](std::size_t number) {
+            out.u8(static_cast<std::uint8_t>(number));
+            out.u8(static_cast<std::uint8_t>(number >> 8U));
+        };
+        u16(head);
+        std::ranges::for_each(ends_, u16);
+        out.raw(cells.view());
+    }
+
+private:
+    std::vector<std::size_t> ends_;
+};
+
+// Each function gives false if the record has no flat form.
+class flat_encoder {
+public:
+    flat_encoder(flat_tables::numbering& numbers, const dated_dot& base)
+        : numbers_(&numbers), base_(base) {}
+
+    [[nodiscard]] bool write_record(byte_writer& out, const map_store& fields,
+                                    const expiry_store& moments) {
+        if (moments.size() > 1 || (!moments.empty() && moments.begin()->payload != never_ms))
+            return false;
+        out.varint(numbers_->number_of(base_.at.replica));
+        out.varint(base_.at.counter);
+        out.u64(base_.stamp.raw);
+        out.varint(moments.size());
+        for (const auto& mark : moments) write_dot(out, {mark.at, base_.stamp});
+        return write_map(out, fields) && out.size() <= limits::flat_record_bytes_max;
+    }
+
+private:
+    void write_dot(byte_writer& out, const dated_dot& one) {
+        constexpr std::uint64_t near_max = 1U << 20U;
+        const bool is_before = one.at.counter < base_.at.counter;
+        const std::uint64_t distance =
+            is_before ? base_.at.counter - one.at.counter : one.at.counter - base_.at.counter;
+        if (one.at.replica == base_.at.replica && one.stamp == base_.stamp && distance < near_max)
+            return out.varint(2 * ((2 * distance) - (is_before ? 1 : 0)));
+        out.u8(1);
+        out.varint(numbers_->number_of(one.at.replica));
+        out.varint(one.at.counter);
+        out.zigzag(static_cast<std::int64_t>(one.stamp.raw - base_.stamp.raw));
+    }
+
+    [[nodiscard]] bool write_map(byte_writer& out, const map_store& map) {
+        flat_shape shape;
+        table_writer table;
+        std::size_t entries = 0; // of `map`
+        for (const child_entry& one : map.children()) {
+            if (one.key.type().kind == type_kind::list_objects) continue; // its list writes it
+            const std::optional<cell_form> form = cell_form_of(one);
+            if (!form || shape.size() == limits::flat_fields_max) return false;
+            const std::size_t held = write_cell(table.cells, map, one, *form);
+            if (held == 0 || table.is_too_large()) return false;
+            entries += held;
+            table.end_cell();
+            shape.push_back({one.key, *form});
+        }
+        table.write_to(out, numbers_->number_of(std::move(shape)));
+        return entries == map.children().size();
+    }
+
+    // Gives how many children of `around` the cell holds: a list brings its objects. 0 in place of false.
+    [[nodiscard]] std::size_t write_cell(byte_writer& out, const map_store& around,
+                                         const child_entry& one, cell_form form) {
+        if (form == cell_form::map) return write_map(out, one.value.as<map_store>()) ? 1 : 0;
+        if (form == cell_form::list) {
+            const object* objects = around.find({one.key.name(), {type_kind::list_objects}});
+            if (!write_list(out, one.value.as<sequence_store>(),
+                            objects != nullptr ? objects->as<map_store>() : map_store()))
+                return 0;
+            return objects != nullptr ? 2 : 1;
+        }
+        if (form == cell_form::write) {
+            const auto& write = *one.value.writes()->begin();
+            write_dot(out, {write.at, write.payload.at});
+            encode(out, write.payload.content);
+        } else {
+            one.value.encode_to(out);
+        }
+        return 1;
+    }
+
+    [[nodiscard]] bool write_list(byte_writer& out, const sequence_store& list,
+                                  const map_store& objects) {
+        table_writer table;
+        std::size_t entries = 0; // of `objects`
+        bool fits = true;
+        list.items().for_each_shown(0, [&](item_id item, std::string_view, const value* element) {
+            if (const child_entry* inner = object_of(item, *element, objects)) {
+                const std::size_t held = write_element(table.cells, objects, *inner);
+                entries += held;
+                fits = held > 0;
+            } else {
+                table.cells.u8(0);
+                encode(table.cells, *element);
+            }
+            table.end_cell();
+            return fits = fits && !table.is_too_large();
+        });
+        write_dot(out, {list.written().begin()->at, base_.stamp});
+        table.write_to(out, list.items().size().points);
+        return fits && entries == objects.children().size();
+    }
+
+    // The object that an element names, if the name follows from the item and the object's type.
+    [[nodiscard]] static const child_entry* object_of(item_id item, const value& element,
+                                                      const map_store& objects) {
+        const std::optional<std::string_view> name = element.as_object();
+        if (!name) return nullptr;
+        const auto at = objects.children().lower_bound(child_ref{*name, before_all_types});
+        const bool is_its =
+            at != objects.children().end() && at->key.name() == *name &&
+            *name == object_name(static_cast<std::uint8_t>(at->key.type().kind), item);
+        return is_its ? &*at : nullptr;
+    }
+
+    // As write_cell.
+    [[nodiscard]] std::size_t write_element(byte_writer& out, const map_store& objects,
+                                            const child_entry& one) {
+        const std::optional<cell_form> form = cell_form_of(one);
+        if (!form) return 0;
+        out.u8(static_cast<std::uint8_t>(*form));
+        encode(out, one.key.type());
+        return write_cell(out, objects, one, *form);
+    }
+
+    flat_tables::numbering* numbers_;
+    dated_dot base_;
+};
+
+} // namespace
+
+std::optional<bytes> encode_flat(const map_store& fields, const expiry_store& moments,
+                                 flat_tables::numbering& numbers) {
+    std::size_t left = cells_max;
+    std::optional<dated_dot> oldest;
+    find_oldest_write(fields, left, oldest);
+    byte_writer out;
+    if (!flat_encoder(numbers, oldest.value_or(dated_dot())).write_record(out, fields, moments))
+        return std::nullopt;
+    return out.take();
+}
+
+} // namespace weft

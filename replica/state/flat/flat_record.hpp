@@ -1,0 +1,67 @@
+#pragma once
+#include "replica/state/flat/flat_tables.hpp"
+#include "replica/state/paging/packed_key.hpp"
+
+#include <atomic>
+#include <optional>
+
+// A flat record is a key whose only object is a map, as one string of bytes. Its names, types and replica ids
+// lie in the flat_tables of its keyspace. It is only in memory, so its form may change in any release.
+//
+//   record   origin, counter and stamp of its oldest write; 0, or 1 and the dot of the mark "never expires";
+//            then a map
+//   map      a table, whose head is the number of a shape. It has one cell for each field of that shape
+//   table    u16 head; u16 end of each cell, counted from the first cell; then the cells
+//   dot      2 * zigzag(counter less the record's), if origin and stamp are the record's. Else 1, origin,
+//            counter, and zigzag(stamp less the record's)
+//   cell     by its cell_form
+//     write    a dot and a value
+//     map      a map
+//     list     the dot of its last insertion, then a table whose head is the number of elements. An element
+//              is 0 and a value; or the cell_form, the type and the cell of its object
+//     others   the object's own encoding
+namespace weft {
+
+// The bytes of one flat record. They never change, so copies share them.
+class flat_record {
+public:
+    static constexpr bool trivially_relocatable = true; // see ordered_map
+
+    flat_record(byte_view content, std::uint64_t state_bytes);
+
+    [[nodiscard]] byte_view content() const {
+        return {reinterpret_cast<const std::byte*>(head_.get() + 1), head_->size};
+    }
+    // What its key took as a tree.
+    [[nodiscard]] std::uint64_t state_bytes() const { return head_->state_bytes; }
+    [[nodiscard]] std::uint64_t memory_bytes() const { return sizeof(head) + head_->size; }
+
+private:
+    struct head { // the content follows it
+        std::atomic<std::uint32_t> owners;
+        std::uint32_t size;
+        std::uint32_t state_bytes;
+        void destroy() noexcept; // for counted_pointer
+    };
+
+    counted_pointer<head> head_;
+};
+
+// The flat form of a key's map and moments. It is valid once `numbers` are committed. Nothing if
+// they have none: a register
+// has concurrent writes, a list of objects was not only appended to by one replica, the key can expire, or a
+// limit of flat/limits.hpp is exceeded. The time is bounded by those limits, however large the map is.
+[[nodiscard]] std::optional<bytes> encode_flat(const map_store& fields, const expiry_store& moments,
+                                               flat_tables::numbering& numbers);
+
+// A flat record as a tree.
+struct decoded_record {
+    object map;
+    expiry_store moments;
+};
+// The reverse of encode_flat. With `wanted`, the map has only those fields. Nothing if the bytes are
+// malformed.
+[[nodiscard]] std::optional<decoded_record> decode_flat(byte_view record, const flat_tables& tables,
+                                                        const field_filter& wanted = {});
+
+} // namespace weft

@@ -1,0 +1,82 @@
+#pragma once
+#include "base/counted_pointer.hpp"
+#include "crdt/object.hpp"
+
+#include <atomic>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace weft {
+
+// How an object lies in its cell: flat_record.hpp.
+enum class cell_form : std::uint8_t {
+    write = 1, // a register with one value
+    map = 2,
+    list = 3,  // one that a single replica has only appended to, with its objects
+    saved = 4, // any other object, as a state image has it
+    sums = 5,  // the same for a register with increments
+};
+
+// One field of a shape.
+struct flat_field {
+    child_key key;
+    cell_form form;
+
+    bool operator==(const flat_field&) const = default;
+    bool operator<(const flat_field& other) const {
+        return key == other.key ? form < other.form : child_less()(key, other.key);
+    }
+};
+// The fields of a map, in their order. All maps with these fields share it.
+using flat_shape = std::vector<flat_field>;
+
+// The shapes and replica ids that the flat records of one keyspace name by numbers. The tables only grow.
+// Copies are O(1) and independent.
+class flat_tables {
+public:
+    // Null if no shape has that number.
+    [[nodiscard]] const flat_shape* shape(std::size_t number) const {
+        return all_ && number < all_->shapes.size() ? &all_->shapes[number] : nullptr;
+    }
+    [[nodiscard]] std::optional<replica_id> origin(std::uint64_t number) const {
+        if (!all_ || number >= all_->origins.size()) return std::nullopt;
+        return all_->origins[number];
+    }
+    [[nodiscard]] std::size_t shapes() const { return all_ ? all_->shapes.size() : 0; }
+    [[nodiscard]] std::uint64_t memory_bytes() const;
+
+    // Gives numbers to the shapes and origins of one record. The new ones enter the tables together, or not
+    // at all, so a record that stays a tree uses up nothing.
+    class numbering {
+    public:
+        explicit numbering(flat_tables& of) : of_(&of) {}
+        [[nodiscard]] std::size_t number_of(flat_shape shape);
+        [[nodiscard]] std::size_t number_of(replica_id origin);
+        // False, with nothing added, if the table of shapes would exceed its limits.
+        [[nodiscard]] bool commit();
+
+    private:
+        flat_tables* of_;
+        std::vector<flat_shape> shapes_;
+        std::vector<replica_id> origins_;
+    };
+
+private:
+    struct entries {
+        std::vector<flat_shape> shapes;
+        std::map<flat_shape, std::size_t> shape_numbers;
+        std::size_t shapes_bytes = 0;
+        std::vector<replica_id> origins; // no more than a version vector has
+        std::map<replica_id, std::size_t> origin_numbers;
+    };
+    struct shared_entries : entries {
+        std::atomic<std::uint32_t> owners{1};
+        void destroy() noexcept; // for counted_pointer
+    };
+
+    counted_pointer<shared_entries> all_; // null while they are empty
+};
+
+} // namespace weft

@@ -1,0 +1,46 @@
+#pragma once
+#include "replica/state/flat/flat_record.hpp"
+#include "replica/state/paging/packed_key.hpp"
+
+namespace weft {
+
+// The flat records of one keyspace by their keys, with their tables. Copies are O(1) and independent.
+class flat_keys {
+public:
+    using record_map = ordered_map<child_key, flat_record, child_less>;
+
+    [[nodiscard]] const record_map& records() const { return records_; }
+    [[nodiscard]] record_map::const_iterator from(std::string_view first) const {
+        return records_.lower_bound(child_ref{first, {}});
+    }
+    // These two give a key as the readers of blocks take it. It is valid until this object changes.
+    [[nodiscard]] packed_key as_cold(const record_map::entry& one) const {
+        return {.key = one.key.name(),
+                .parts = one.value.content(),
+                .state_bytes = one.value.state_bytes(),
+                .tables = &tables_};
+    }
+    [[nodiscard]] std::optional<packed_key> find(std::string_view key) const {
+        const auto* one = records_.find_entry(child_ref{key, {}});
+        return one == nullptr ? std::nullopt : std::optional(as_cold(*one));
+    }
+
+    [[nodiscard]] flat_tables& tables() { return tables_; }
+    [[nodiscard]] const flat_tables& tables() const { return tables_; }
+    // `content` must be encoded with these tables. `state_bytes` is what the key took as a tree.
+    void add(std::string_view key, byte_view content, std::uint64_t state_bytes);
+    // The key must be here.
+    void erase(std::string_view key);
+
+    // Without the tables.
+    [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
+    bool release(std::size_t& left); // see ordered_map
+    void check_invariants() const;
+
+private:
+    record_map records_;
+    flat_tables tables_;
+    std::uint64_t memory_bytes_ = 0;
+};
+
+} // namespace weft
