@@ -38,6 +38,14 @@ bool exceeds_any_cell(const object& leaf) {
     return marks != nullptr && are_many(marks->marks());
 }
 
+// Where the next insertion goes among erased items depends on what was typed last, which no cell keeps.
+bool has_erased_items(const object& leaf) {
+    bool out = false;
+    if (const auto* items = std::get_if<sequence_store>(&leaf.data()))
+        items->items().for_each_run([&out](const item_run& run) { out = out || run.deleted; });
+    return out;
+}
+
 // Whether one insertion of all its elements, under its only dot, would make this list.
 bool is_only_appended(const sequence_store& list) {
     if (list.written().size() != 1 || list.items().has_moved_objects()) return false;
@@ -45,8 +53,8 @@ bool is_only_appended(const sequence_store& list) {
     bool out = true;
     list.items().for_each_run([&](const item_run& run) {
         const item_id last = next.clock == 0 ? no_item : item_id{next.author, next.clock - 1};
-        out = out && run.kind == item_kind::element && !run.deleted && run.first == next &&
-              run.after == last && run.before == no_item;
+        out = out && run.kind == item_kind::element && run.first == next && run.after == last &&
+              run.before == no_item;
         next.clock += run.items();
     });
     return out;
@@ -56,7 +64,8 @@ bool is_only_appended(const sequence_store& list) {
 std::optional<cell_form> cell_form_of(const child_entry& one) {
     const type_kind kind = one.key.type().kind;
     if (kind == type_kind::map) return cell_form::map;
-    if (is_container(kind) || exceeds_any_cell(one.value)) return std::nullopt;
+    if (is_container(kind) || exceeds_any_cell(one.value) || has_erased_items(one.value))
+        return std::nullopt;
     if (const auto* writes = one.value.writes()) {
         if (writes->size() > 1) return std::nullopt;
         if (one.value.summed() != nullptr) return cell_form::sums;

@@ -47,10 +47,9 @@ private:
     counted_pointer<head> head_;
 };
 
-// The flat form of a key's map and moments. It is valid once `numbers` are committed. Nothing if
-// they have none: a register
-// has concurrent writes, a list of objects was not only appended to by one replica, the key can expire, or a
-// limit of flat/limits.hpp is exceeded. The time is bounded by those limits, however large the map is.
+// The flat form of a key's map and moments, which is valid once `numbers` are committed. Nothing if they have
+// none: docs/internals/decisions/0028-flat-records.md says when. The time is bounded by flat/limits.hpp,
+// however large the map is.
 [[nodiscard]] std::optional<bytes> encode_flat(const map_store& fields, const expiry_store& moments,
                                                flat_tables::numbering& numbers);
 

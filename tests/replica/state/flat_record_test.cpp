@@ -60,12 +60,12 @@ void write_fields(map_handle map, random_generator& dice, int depth) {
             case 7: map.grow_set(name).add(any_value(dice)).value(); break;
             case 8:
                 map.text(name).insert(0, "some words").value();
-                map.text(name).erase(2, static_cast<std::uint64_t>(number)).value();
+                map.text(name).format(2, static_cast<std::uint64_t>(number), "bold", true).value();
                 break;
             case 9: map.lww_register(name).increment(number).value(); break;
             case 10:
                 map.list(name).insert(0, {any_value(dice), number}).value();
-                if (number == 1) map.list(name).erase(0).value();
+                if (number == 1) map.list(name).insert(1, "between").value();
                 break;
             case 11:
                 for (auto more = number; more > 0; --more)
@@ -182,6 +182,13 @@ BOOST_AUTO_TEST_CASE(a_list_of_objects_is_flat_while_one_replica_only_appends) {
     append(*b.operator->(), "shared");
     BOOST_TEST((!is_flat("moved") && !is_flat("erased") && !is_flat("shared")));
     BOOST_TEST(is_flat("appended"));
+}
+
+BOOST_AUTO_TEST_CASE(a_text_with_erased_items_stays_a_tree) {
+    a->map("k").text("t").append("some words").value();
+    BOOST_TEST(is_flat("k"));
+    a->map("k").text("t").replace(5, 5, "more").value();
+    BOOST_TEST(!is_flat("k"));
 }
 
 BOOST_AUTO_TEST_CASE(a_key_that_expires_or_has_two_types_stays_a_tree) {

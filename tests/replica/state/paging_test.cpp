@@ -324,7 +324,7 @@ BOOST_AUTO_TEST_CASE(packing_cannot_be_observed) {
 }
 
 BOOST_AUTO_TEST_CASE(flattening_cannot_be_observed) {
-    constexpr std::array<paging_chances, 3> all{{{0, 1}, {0.1, 1}, {0.1, 0.02}}};
+    constexpr std::array<paging_chances, 3> all{{{0, 1}, {0.1, 1}, {0.02, 0.02}}};
     for (std::uint64_t seed = 1; seed <= 9; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         random_generator dice(seed);
