@@ -1,4 +1,5 @@
 // How a tree becomes a flat record.
+#include "replica/state/field_value.hpp"
 #include "replica/state/flat/flat_record.hpp"
 #include "replica/state/flat/limits.hpp"
 

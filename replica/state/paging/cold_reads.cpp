@@ -118,6 +118,7 @@ read_scope* cold_keys::scope_of(const keyspace& of) {
     return scope;
 }
 
+// NOLINTBEGIN(bugprone-return-const-ref-from-parameter): `of` owns this object
 const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) const {
     if (read_scope* scope = scope_of(of)) {
         const read_scope::pinned* last = scope->newest_;
@@ -126,13 +127,13 @@ const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) c
         const auto known = last->older.find(key);
         return known != last->older.end() ? *known->second : scope->pin(key, decoded(key));
     }
-    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): `of` owns this object
     if ((!packs_keys() || is_written(key)) && !flat_.find(key)) return of;
     const std::lock_guard hold(pins_.mutex);
     if (const auto known = pins_.keys.find(key); known != pins_.keys.end()) return *known->second;
     auto fresh = decoded(key, false);
     return fresh ? *pins_.keys.emplace(key, std::move(fresh)).first->second : of;
 }
+// NOLINTEND(bugprone-return-const-ref-from-parameter)
 
 key_window cold_keys::window(const keyspace& of, std::string_view first, std::string_view end,
                              const keyspace::packed_taker& takes,

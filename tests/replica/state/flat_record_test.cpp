@@ -8,7 +8,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include <ranges>
+#include <map>
 #include <set>
 
 namespace weft::flat_tests {
@@ -232,16 +232,15 @@ BOOST_AUTO_TEST_CASE(the_table_of_shapes_is_bounded_by_count_and_by_size) {
 
 BOOST_AUTO_TEST_CASE(copies_of_a_state_number_their_new_shapes_apart) {
     a->map("k").put("first", 1).value();
-    std::array<keyspace, 2> copies;
-    copies.fill(flattened());
-    constexpr std::array<std::string_view, 2> names{"left", "right"};
-    for (auto [copy, name] : std::views::zip(copies, names)) {
+    const keyspace first = flattened();
+    std::map<std::string_view, keyspace> copies{{"left", first}, {"right", first}};
+    for (auto& [name, copy] : copies) {
         const std::array<std::string_view, 2> path{"k", name};
         (void)copy.apply(operation_at(path, type_kind::lww_register, action::write, value(1)),
                          {replica_id{hash_of(name)}, 1}, {}, {}, nullptr);
         copy.flatten();
     }
-    for (auto [copy, name] : std::views::zip(copies, names)) {
+    for (auto& [name, copy] : copies) {
         copy.check_invariants();
         const std::array<std::string_view, 2> path{"k", name};
         BOOST_TEST((flat_part(copy).find("k") && copy.find(path, {}) != nullptr));
