@@ -3,6 +3,7 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/links/device_sessions.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 

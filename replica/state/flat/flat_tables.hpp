@@ -5,7 +5,6 @@
 #include <atomic>
 #include <map>
 #include <optional>
-#include <span>
 #include <vector>
 
 namespace weft {

@@ -2,6 +2,7 @@
 #include "replica/state/paging/cold_keys.hpp"
 
 #include "replica/state/moved_documents.hpp"
+#include "replica/state/paging/residence.hpp"
 #include "replica/state/shown_objects.hpp"
 #include "replica/state/state_image.hpp"
 

@@ -1,7 +1,6 @@
 #pragma once
 #include "replica/state/paging/flat_keys.hpp"
 #include "replica/state/paging/key_cache.hpp"
-#include "replica/state/paging/residence.hpp"
 #include "replica/state/paging/staying_keys.hpp"
 #include "replica/state/sibling_listener.hpp"
 
