@@ -7,24 +7,39 @@
 #include <utility>
 
 namespace weft {
+namespace {
+
+// Without a budget, flat keys count as trees. Writes can thaw all of them, and a closed area counts so, too.
+std::uint64_t bytes_saved_under(const engine_options& options, const history& of) {
+    return options.cache ? of.saved_bytes() : 0;
+}
+
+std::uint64_t bytes_of_shapes(const keyspace& state) {
+    return state.is_paged() ? state.cold()->flat().tables().memory_bytes() : 0;
+}
+
+} // namespace
 
 void local_changes::count_memory(std::uint64_t undo_bytes) {
     if (!options_.memory) return;
     const cold_keys* cold = history_.objects().cold();
     const std::uint64_t reserved = cold != nullptr ? cold->reserved_bytes() : 0;
-    const std::uint64_t allocated =
-        history_.state_bytes() - history_.saved_bytes() + history_.own().pending_state_bytes();
+    const std::uint64_t allocated = history_.state_bytes() - bytes_saved_under(options_, history_) +
+                                    bytes_of_shapes(history_.objects()) +
+                                    history_.own().pending_state_bytes();
     counted_.count(*options_.memory, allocated + undo_bytes + reserved, reserved);
 }
 
 std::uint64_t local_changes::state_bytes_in(std::uint64_t memory_bytes) const {
-    std::uint64_t all = std::min(memory_bytes, UINT64_MAX / 2) + history_.saved_bytes();
+    std::uint64_t all =
+        std::min(memory_bytes, UINT64_MAX / 2) + bytes_saved_under(options_, history_);
     // The system's limit can drop faster than keys are packed. Writers then pack more than they add.
     if (options_.cache && options_.memory->is_of_system() &&
         !options_.cache->exempts(history_.objects()))
         all += std::min(options_.cache->usage().hot_bytes, history_.objects().evictable_bytes());
     const cold_keys* cold = history_.objects().cold();
-    return all - std::min(all, cold != nullptr ? cold->reserved_bytes() : 0);
+    return all - std::min(all, bytes_of_shapes(history_.objects()) +
+                                   (cold != nullptr ? cold->reserved_bytes() : 0));
 }
 
 bool local_changes::needs_room() {

@@ -27,11 +27,11 @@ void pager::count() {
         now = {state.evictable_bytes(), state.cold()->large_bytes()};
         tick_at_bytes_ = 0;
     } else {
-        const std::uint64_t size = state.memory_bytes();
+        const std::uint64_t size = state.state_bytes();
         if (size < cache_->area_bytes_min()) {
             now.small_area_bytes = size;
         } else if (!cache_->exempts(state)) {
-            now.hot_bytes = size;
+            now.hot_bytes = state.memory_bytes();
         }
         tick_at_bytes_ = flattens_ ? 0 : size + (cache_->area_bytes_min() / 64);
     }

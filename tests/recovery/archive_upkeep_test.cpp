@@ -143,6 +143,26 @@ BOOST_DATA_TEST_CASE(a_state_that_comes_leaves_a_named_gap,
     BOOST_TEST(s.restored({})->area(area).counter("other").read().value() == 300);
 }
 
+BOOST_AUTO_TEST_CASE(a_gap_is_named_also_if_the_first_backup_comes_before_the_archiver) {
+    archiving_office s;
+    must_be(s.hub.stop());
+    s.hub.options().archive.interval_ms = 4'000;
+    s.start(s.hub);
+    host& gw = s.gateway("gw", "site");
+    keep_little_log(gw);
+    archiving_office::add_in(s.hub, "site");
+    s.run_ms(10'000);
+    s.cut("hub", "gw");
+    move_log_on(s, gw, "site");
+    s.network().heal_all();
+    BOOST_REQUIRE(s.run_until([&] { return s.hub->area("site").counter("other").read() == 300; }));
+    must_be(s.backup(s.hub, {.name = "first"}));
+    s.run_ms(90'000);
+    BOOST_TEST(s.archive_of_hub().gaps.size() == 1U);
+    BOOST_TEST(s.archive_of_hub().missing.empty());
+    s.expect_verified();
+}
+
 BOOST_DATA_TEST_CASE(members_fill_a_hole_or_name_it, boost::unit_test::data::xrange(2), has_log) {
     archiving_office s;
     if (has_log == 0) keep_little_log(s.hub);

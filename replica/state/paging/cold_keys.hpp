@@ -123,8 +123,9 @@ public:
     [[nodiscard]] const unpackable_memory& staying() const { return sweep_.staying.all(); }
     // Of the hot and flat keys, and of what the indexes have in memory.
     [[nodiscard]] std::uint64_t evictable_bytes(const keyspace& of) const;
+    // Without the tables of the flat keys, which may be larger than the keys were as trees.
     [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
-        return hot_bytes(of) + table_.memory_bytes() + flat_.tables().memory_bytes();
+        return hot_bytes(of) + table_.memory_bytes();
     }
     // Of the large keys that wait for the end of their time.
     [[nodiscard]] std::uint64_t large_bytes() const { return sweep_.large_bytes; }

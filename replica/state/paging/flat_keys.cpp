@@ -23,6 +23,7 @@ void flat_keys::add(std::string_view key, byte_view content, std::uint64_t state
 void flat_keys::erase(std::string_view key) {
     memory_bytes_ -= memory_of_flat_key(key, *std::as_const(records_).find(child_ref{key, {}}));
     records_.erase(child_ref{key, {}});
+    if (records_.empty()) tables_ = {};
 }
 
 bool flat_keys::release(std::size_t& left) {

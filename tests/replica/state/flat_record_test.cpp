@@ -282,6 +282,42 @@ BOOST_AUTO_TEST_CASE(replicas_flatten_only_in_the_mode_for_tests) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(without_a_budget_the_memory_limit_counts_trees_and_shapes) {
+    const tests::set_variable mode("WEFT_FLAT_RECORDS", "1");
+    sim::host& c = world.add({.name = "c", .cluster = "apart", .memory_bytes_max = 64U << 20U});
+    c.start().value();
+    auto beyond_trees = [&] {
+        world.run_ms(100);
+        const replica_status now = c->status().value();
+        return static_cast<std::int64_t>(now.memory_bytes - now.state_bytes);
+    };
+    for (int number = 0; number < 100; ++number)
+        c->map(std::to_string(number))
+            .put(std::string(1'000, 'n') + std::to_string(number), 1)
+            .value();
+    BOOST_TEST(beyond_trees() > 200'000);
+    for (int number = 0; number < 100; ++number) c->remove(std::to_string(number)).value();
+    BOOST_TEST(std::abs(beyond_trees()) < 10'000);
+}
+
+BOOST_AUTO_TEST_CASE(areas_that_are_small_only_when_flat_stay_within_the_budget) {
+    constexpr std::uint64_t budget_bytes = 400'000;
+    const tests::set_variable mode("WEFT_FLAT_RECORDS", "1");
+    sim::host& c = world.add({.name = "c", .cluster = "apart", .cache_bytes = budget_bytes});
+    c.start().value();
+    for (int area = 0; area < 40; ++area) {
+        for (int key = 0; key < 100; ++key) {
+            c->area("a" + std::to_string(area))
+                .remove_wins_map(std::to_string(key))
+                .put({{"a", 1}, {"b", 2}, {"c", 3}, {"d", 4}, {"e", 5}, {"f", 6}})
+                .value();
+        }
+        world.run_ms(100);
+    }
+    world.run_ms(2'000);
+    BOOST_TEST(c->status()->memory_bytes < budget_bytes);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace weft::flat_tests
