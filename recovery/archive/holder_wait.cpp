@@ -59,6 +59,8 @@ private:
         if (!area) return;
         for (const auto& [name, answer] : heard.answers) {
             if (answer && answer->applied.covers(own_)) awaited_[name] = answer->applied;
+            // Without a list of members, only the member itself can tell that it is no holder.
+            if (!answer && answer.error().code == errc::not_held) awaited_.erase(name);
             if (!answer) refusals_.try_emplace(name, answer.error().detail);
         }
         sessions_ = std::move(heard.lease);

@@ -345,7 +345,7 @@ result<repository::coverage> repository::covered(const version_vector& from,
     if (!all) return fail(all.error());
     std::erase_if(*all, [this](const listed_backup& one) { return !is_current(one.what.moment); });
     if (notes_gaps) {
-        if (auto noted = note_gaps_before(out.lacking, *all); !noted) return fail(noted.error());
+        if (auto noted = note_gaps_before(out.lacking); !noted) return fail(noted.error());
     }
     for (const listed_backup& one : *all) {
         if (!one.what.state) continue;
@@ -378,12 +378,10 @@ result<version_vector> repository::expired_runs() {
     return out;
 }
 
-// Runs that the oldest backup has may have expired: they leave no gap.
-result<void> repository::note_gaps_before(const version_vector& floor,
-                                          const std::vector<listed_backup>& all) {
-    auto oldest =
-        std::ranges::find_if(all, [](const auto& one) { return one.what.state.has_value(); });
-    version_vector expired = oldest == all.end() ? version_vector() : oldest->what.state->vector();
+// Runs that no moment needs leave no gap.
+result<void> repository::note_gaps_before(const version_vector& floor) {
+    const auto expired = expired_runs();
+    if (!expired) return fail(expired.error());
     std::vector<missing_runs> gaps;
     for (const auto& e : floor.entries()) {
         auto packs = packs_of(e.replica, 0);
@@ -392,7 +390,7 @@ result<void> repository::note_gaps_before(const version_vector& floor,
         for (const auto& [origin, some] : packs->all()) {
             for (const pack_name& one : some) first = one.end <= e.counter ? one.end : first;
         }
-        if (first > 1 || expired.at(e.replica) < e.counter)
+        if (first > 1 || expired->at(e.replica) < e.counter)
             gaps.push_back({e.replica, first, e.counter + 1});
     }
     return note_gaps(*store_, gaps);

@@ -133,8 +133,7 @@ private:
     [[nodiscard]] result<void> open_area(const repository_user& who);
     [[nodiscard]] result<void> write(const std::string& in_whole, byte_view content);
     [[nodiscard]] result<version_vector> expired_runs();
-    [[nodiscard]] result<void> note_gaps_before(const version_vector& floor,
-                                                const std::vector<listed_backup>& all);
+    [[nodiscard]] result<void> note_gaps_before(const version_vector& floor);
     [[nodiscard]] result<repository_about> find_or_begin(const repository_user& who);
     [[nodiscard]] result<bool> was_replaced(std::uint64_t earlier);
     [[nodiscard]] tl::unexpected<error> of_another(const std::string& cluster) const;

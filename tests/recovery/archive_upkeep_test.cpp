@@ -143,22 +143,18 @@ BOOST_DATA_TEST_CASE(a_state_that_comes_leaves_a_named_gap,
     BOOST_TEST(s.restored({})->area(area).counter("other").read().value() == 300);
 }
 
+// The archive has no run of that member at all, and its marks are older than the backup.
 BOOST_AUTO_TEST_CASE(a_gap_is_named_also_if_the_first_backup_comes_before_the_archiver) {
     archiving_office s;
-    must_be(s.hub.stop());
-    s.hub.options().archive.interval_ms = 4'000;
-    s.start(s.hub);
-    host& gw = s.gateway("gw", "site");
-    keep_little_log(gw);
-    archiving_office::add_in(s.hub, "site");
-    s.run_ms(10'000);
-    s.cut("hub", "gw");
-    move_log_on(s, gw, "site");
-    s.network().heal_all();
-    BOOST_REQUIRE(s.run_until([&] { return s.hub->area("site").counter("other").read() == 300; }));
+    s.hub.options().archive.interval_ms = 60'000;
+    keep_little_log(s.hub);
+    s.run_ms(125'000);
+    add_to(s.join("late", "hub"), "n");
+    s.run_ms(2'000);
+    move_log_on(s, s.hub, "");
     must_be(s.backup(s.hub, {.name = "first"}));
-    s.run_ms(90'000);
-    BOOST_TEST(s.archive_of_hub().gaps.size() == 1U);
+    s.run_ms(400'000);
+    BOOST_TEST(s.archive_of_hub().gaps.size() == 2U);
     BOOST_TEST(s.archive_of_hub().missing.empty());
     s.expect_verified();
 }

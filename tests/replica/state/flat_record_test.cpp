@@ -231,7 +231,7 @@ BOOST_AUTO_TEST_CASE(the_table_of_shapes_is_bounded_by_count_and_by_size) {
 }
 
 BOOST_AUTO_TEST_CASE(copies_of_a_state_number_their_new_shapes_apart) {
-    a->map("k").put("first", 1).value();
+    for (const char* key : {"k", "unchanged"}) a->map(key).put("first", 1).value();
     const keyspace first = flattened();
     std::map<std::string_view, keyspace> copies{{"left", first}, {"right", first}};
     for (auto& [name, copy] : copies) {

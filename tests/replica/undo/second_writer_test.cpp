@@ -327,6 +327,24 @@ BOOST_FIXTURE_TEST_CASE(a_revert_waits_for_the_device_that_wrote, sim::device_st
     BOOST_TEST(keeps_only(edits.undo().value(), kept_part::reason::reverted));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_revert_does_not_wait_for_a_peer_without_the_area, sim::story) {
+    sim::host& office = open("office", {"gw"});
+    sim::host& gw = add("gw", {"office"});
+    gw.options().hold = {"other"};
+    start(gw);
+    gw->counter("starts").increment().value();
+    const dot change = office->area("shop")
+                           .transact([](transaction& t) { return t.counter("n").increment(5); })
+                           ->id();
+    run_ms(5'000);
+    std::optional<result<revert_report>> answer;
+    revert(*office->open_area("shop").value(), {.change = to_string(change)},
+           [&](result<revert_report> done) { answer = std::move(done); });
+    wait_until([&] { return answer.has_value(); });
+    BOOST_TEST(answer.value().has_value());
+    BOOST_TEST(office->area("shop").counter("n").read().value() == 0);
+}
+
 // Each step of a stack writes a marker and counts it. Reverts take steps back, and both people move nodes.
 class shared_history {
 public:
