@@ -12,7 +12,10 @@ bool can_relay(const session& s) { return s.open && s.is_full() && s.has(feature
 
 relay_kind kind_as_relay(const core& c, std::string_view name) {
     const listed_member* one = c.links.membership.listed().find(name);
-    if (one == nullptr) return relay_kind::free; // if it cannot, the member before it refuses
+    if (one == nullptr) { // only of a neighbour is it known; the member before any other refuses
+        const session* link = link_with(c, std::string(name));
+        return link != nullptr && !link->is_full() ? relay_kind::none : relay_kind::free;
+    }
     if (one->what.partial) return relay_kind::none;
     return one->what.metered ? relay_kind::metered : relay_kind::free;
 }

@@ -117,16 +117,9 @@ void area_world::check_revert() {
 // The stock cannot go back, and neither can a conflict that waited. Of a decided one, only one value does.
 void area_world::revert_to(std::size_t index, const restored_area& then) {
     auto opened = at(index)->open_area(model_.name(then.area)).value();
-    auto attempt = [&](bool force) {
-        return awaited_in<revert_report>(cluster_, [&](const auto& answer) {
-            revert(*opened, {.all = true, .to = {then.moment}, .skip = true, .force = force},
-                   answer);
-        });
-    };
-    auto done = attempt(false);
-    // Without a list of members, a member can ask only its own peers.
-    if (!done && !drawn_.plan && done.error().detail.contains("no way leads to"))
-        done = attempt(true);
+    auto done = awaited_in<revert_report>(cluster_, [&](const auto& answer) {
+        revert(*opened, {.all = true, .to = {then.moment}, .skip = true}, answer);
+    });
     const std::string what = "the revert of " + model_.title(then.area) + " to " + then.moment;
     if (!done && done.error().code != errc::not_found && done.error().code != errc::dot_reused)
         return problem(what + " fails: " + to_string(done.error()));

@@ -327,12 +327,15 @@ BOOST_FIXTURE_TEST_CASE(a_revert_waits_for_the_device_that_wrote, sim::device_st
     BOOST_TEST(keeps_only(edits.undo().value(), kept_part::reason::reverted));
 }
 
+// No list says who is partial. The far member is reached through the full one, and says that it is no holder.
 BOOST_FIXTURE_TEST_CASE(a_revert_does_not_wait_for_a_peer_without_the_area, sim::story) {
-    sim::host& office = open("office", {"gw"});
-    sim::host& gw = add("gw", {"office"});
-    gw.options().hold = {"other"};
-    start(gw);
-    gw->counter("starts").increment().value();
+    sim::host& office = open("office", {"second"});
+    open("second", {"office"});
+    for (sim::host* gw : {&add("far", {"second"}), &add("gw", {"office", "far"})}) {
+        gw->options().hold = {"other"};
+        start(*gw);
+        (*gw)->counter("starts").increment().value();
+    }
     const dot change = office->area("shop")
                            .transact([](transaction& t) { return t.counter("n").increment(5); })
                            ->id();
