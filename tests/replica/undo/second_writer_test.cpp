@@ -336,6 +336,7 @@ BOOST_FIXTURE_TEST_CASE(a_revert_does_not_wait_for_a_peer_without_the_area, sim:
         start(*gw);
         (*gw)->counter("starts").increment().value();
     }
+    office->area("shop").counter("n").increment(2).value();
     const dot change = office->area("shop")
                            .transact([](transaction& t) { return t.counter("n").increment(5); })
                            ->id();
@@ -345,7 +346,7 @@ BOOST_FIXTURE_TEST_CASE(a_revert_does_not_wait_for_a_peer_without_the_area, sim:
            [&](result<revert_report> done) { answer = std::move(done); });
     wait_until([&] { return answer.has_value(); });
     BOOST_TEST(answer.value().has_value());
-    BOOST_TEST(office->area("shop").counter("n").read().value() == 0);
+    BOOST_TEST(office->area("shop").counter("n").read().value() == 2);
 }
 
 // Each step of a stack writes a marker and counts it. Reverts take steps back, and both people move nodes.
