@@ -3,6 +3,7 @@
 #include "replica/state/part_codec.hpp"
 #include "replica/state/path_codec.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace weft {
@@ -46,16 +47,19 @@ public:
     flat_decoder(byte_reader& in, const flat_tables& tables)
         : tables_(&tables), base_{read_origin(in), in.varint()}, stamp_{in.u64()} {}
 
+    // Stores take the dot also after an error.
     [[nodiscard]] std::pair<dot, hlc> read_dot(byte_reader& in) const {
-        const std::uint64_t lead = in.varint();
-        if (lead % 2 == 0) {
+        dot at = base_;
+        hlc stamp = stamp_;
+        if (const std::uint64_t lead = in.varint(); lead % 2 == 0) {
             const std::uint64_t distance = (lead + 2) / 4;
-            return {{base_.replica,
-                     lead % 4 == 0 ? base_.counter + distance : base_.counter - distance},
-                    stamp_};
+            at.counter = lead % 4 == 0 ? at.counter + distance : at.counter - distance;
+        } else {
+            at = {read_origin(in), in.varint()};
+            stamp.raw += static_cast<std::uint64_t>(in.zigzag());
         }
-        const dot at{read_origin(in), in.varint()};
-        return {at, hlc{stamp_.raw + static_cast<std::uint64_t>(in.zigzag())}};
+        if (at.counter == 0) in.reject("a dot with counter 0");
+        return {{at.replica, std::max<std::uint64_t>(at.counter, 1)}, stamp};
     }
 
     [[nodiscard]] map_store read_map(byte_reader& in, std::size_t depth,
