@@ -39,10 +39,10 @@ def eventually(claim, check):
     raise AssertionError(f"not within {PATIENCE_S} s: {claim}")
 
 
-def run(*words, stdin=None, environment=None):
+def run(*words, stdin=None, environment=None, timeout_s=PATIENCE_S):
     # The search for leaks and long stacks of allocations would take half of a short command's time. Nodes keep both.
     quickly = os.environ.get("ASAN_OPTIONS", "") + ":detect_leaks=0:malloc_context_size=3"
-    outcome = subprocess.run([WEFT, *map(str, words)], input=stdin, capture_output=True, timeout=PATIENCE_S,
+    outcome = subprocess.run([WEFT, *map(str, words)], input=stdin, capture_output=True, timeout=timeout_s,
                              env=environment or clean_environment(ASAN_OPTIONS=quickly))
     outcome.out = outcome.stdout.decode()
     outcome.err = outcome.stderr.decode()

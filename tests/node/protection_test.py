@@ -88,8 +88,10 @@ class Alerts(Bucket):
             eventually("all fire", lambda: self.firing(a, 26 * 60) == every)
             self.assertNotIn("weft_backup_last_success_timestamp_seconds", self.firing(a, 0))
             self.assertEqual(a.weft("health", "--strict").returncode, DATA)
-            for words in ("no backup can be made", "the RPO misses", "the verification failed"):
-                self.assertIn(words, a.do("status"))
+            # A backup that was under way when the store began to refuse waits for it, and has not failed yet.
+            for words in ("no backup can be made|waiting for the store: .*AccessDenied", "the RPO misses",
+                          "the verification failed"):
+                self.assertRegex(a.do("status"), words)
             a.kill()
             a.start()
 

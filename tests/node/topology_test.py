@@ -40,7 +40,8 @@ class Plan(Case):
             with self.subTest(example=name):
                 picture = self.place / "spread.svg"
                 smaller = self.scenario(example.read_text().replace("count = 996", "count = 196"))
-                outcome = run("topology", "simulate", smaller, "--svg", picture, "--json")
+                # Under a sanitizer, 200 members compute for most of a minute.
+                outcome = run("topology", "simulate", smaller, "--svg", picture, "--json", timeout_s=900)
                 self.assertEqual(outcome.returncode, DONE, outcome.err)
                 answer = json.loads(outcome.out)
                 if name == "fleet":  # its members write, so the answer is their traffic
