@@ -30,6 +30,7 @@ struct packed_key {
     std::uint8_t marks = 0;
     const flat_tables* tables = nullptr; // if set, `parts` is a flat record
 
+    // Whether it is a flat record in memory, and lies in no block.
     [[nodiscard]] bool is_flat() const { return tables != nullptr; }
     // Whether its only object is a map that readers see.
     [[nodiscard]] bool is_record() const { return is_flat() || !field_sizes.empty(); }
