@@ -6,7 +6,7 @@ namespace weft::limits {
 // Flat records. A record beyond one of these limits stays a tree.
 inline constexpr std::size_t flat_record_bytes_max = 4'096; // each update copies all of them
 inline constexpr std::size_t flat_fields_max = 64;          // of one map
-// Of one area. Dictionaries and devices can bring any number of shapes, and none is ever freed.
+// Of one area. Dictionaries and devices can bring any number of shapes.
 inline constexpr std::size_t flat_shapes_max = 4'096;
 inline constexpr std::size_t flat_shapes_bytes_max = 4U << 20U;
 
