@@ -1,5 +1,9 @@
 // What most optimized units include.
 #include "replica/api/replica.hpp"
+#include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
+#include "replica/member/area_host.hpp"
+#include "replica/runtime/driver.hpp"
 #include "transport/message.hpp"
 
 #include <fmt/format.h>
