@@ -31,12 +31,12 @@ public:
     explicit record_reader(value_tree& into) : tree_(into) {}
 
     weft_value read(const stored_fields& from, const whole_shape& shape) {
-        const container_reader untyped = [this](const stored_fields& in,
-                                                const stored_fields::entry& field) {
+        const container_reader untyped = [this](const stored_fields& in, const field_view& field) {
             containers_.push_back(in.with_place(field, [&](const map_store& around,
                                                            std::span<const std::string_view> path,
                                                            const conflict_index& rules) {
-                return content_of(tree_, around, field, path, rules).value_or(tree_.scalar({}));
+                return content_of(tree_, around, field.entry(), path, rules)
+                    .value_or(tree_.scalar({}));
             }));
             // What stands in for the container is an object whose clock is its position.
             return value::of_object(object_name(0, {author_id{}, containers_.size() - 1}));

@@ -7,8 +7,8 @@ namespace weft {
 namespace {
 
 // Of concurrent writes it takes the one that readers see, or the latest if a rule merges them.
-write_stamp stamp_of_register(const stored_fields::entry& field,
-                              std::span<const std::string_view> path, const conflict_index& rules) {
+write_stamp stamp_of_register(const child_entry& field, std::span<const std::string_view> path,
+                              const conflict_index& rules) {
     const register_store<value>& writes = *field.value.writes();
     const std::optional<reading> ruled = rules.read(path, field.key.type(), writes);
     auto precedence = [&](const auto& one) {
@@ -32,22 +32,22 @@ result<std::optional<write_stamp>> last_write_in(const stored_fields& map,
                                                  std::span<const stored_member> path,
                                                  const conflict_index& rules) {
     const stored_member& member = path.front();
-    const stored_fields::entry* field =
+    const field_view field =
         member.is_value ? map.field_of_value(member.name, member.former)
                         : map.find(map.name_in_use(member.name, member.former),
                                    {member.is_whole ? type_kind::lww_register : type_kind::map});
-    if (field == nullptr) return std::nullopt;
-    const bool is_map = field->key.type().kind == type_kind::map;
+    if (!field) return std::nullopt;
+    const bool is_map = field.type().kind == type_kind::map;
     if (is_map && path.size() > 1)
-        return last_write_in(map.below(field->key.name(), &field->value), path.subspan(1), rules);
+        return last_write_in(map.below(field.name(), field.map()), path.subspan(1), rules);
     return map.with_place(
-        *field,
+        field,
         [&](const map_store&, std::span<const std::string_view> place,
             const conflict_index&) -> result<std::optional<write_stamp>> {
             // All members of a struct that is stored as one value are written together.
-            if (field->value.writes() != nullptr) return stamp_of_register(*field, place, rules);
+            if (field.writes() > 0) return stamp_of_register(field.entry(), place, rules);
             return fail(errc::wrong_type,
-                        shown(place) + " has the type " + to_string(field->key.type()) +
+                        shown(place) + " has the type " + to_string(field.type()) +
                             ", which does not record who changed it last, or when. " +
                             (is_map ? "Ask for one of its fields"
                                     : "Write a plain field in the same change, and ask for that"));

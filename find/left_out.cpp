@@ -17,12 +17,12 @@ void add_writers(field_writers& to, const stored_fields& map, std::string_view p
     for (const std::string_view name : map.names()) {
         const auto rest = path_below(path, name);
         if (name != path && !rest) continue;
-        const stored_fields::entry& field = *map.find(name);
-        if (rest && field.key.type().kind == type_kind::map) {
-            add_writers(to, map.below(name, &field.value), *rest, names);
+        const field_view field = map.find(name);
+        if (rest && field.type().kind == type_kind::map) {
+            add_writers(to, map.below(name, field.map()), *rest, names);
             continue;
         }
-        if (field.key.type().kind == type_kind::list) {
+        if (field.type().kind == type_kind::list) {
             std::size_t position = 0;
             for (const stored_fields& element : map.list(name)) {
                 const auto inner = rest ? path_below(*rest, std::to_string(position++)) : rest;
@@ -33,7 +33,7 @@ void add_writers(field_writers& to, const stored_fields& map, std::string_view p
                     add_writers(to, element, part, names);
             }
         }
-        field.value.for_each_dot([&](dot at) {
+        field.entry().value.for_each_dot([&](dot at) {
             (is_device_name(names.written_by(at).member) ? to.has_device : to.has_member) = true;
         });
     }

@@ -10,12 +10,13 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-value container_as_json(const stored_fields& in, const stored_fields::entry& field) {
-    auto content = in.with_place(field, [&](const map_store& around,
-                                            std::span<const std::string_view> path,
-                                            const conflict_index& rules) {
-        return json_of(around, field.value, field.key.type(), {path.begin(), path.end()}, rules);
-    });
+value container_as_json(const stored_fields& in, const field_view& field) {
+    auto content =
+        in.with_place(field, [&](const map_store& around, std::span<const std::string_view> path,
+                                 const conflict_index& rules) {
+            return json_of(around, field.entry().value, field.type(), {path.begin(), path.end()},
+                           rules);
+        });
     return whole_value_of(content.value_or(nullptr)).value_or(value());
 }
 

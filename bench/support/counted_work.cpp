@@ -2,6 +2,7 @@
 // usage: counted_work NAME      prints how many operations `counted` has made
 #include "base/check.hpp"
 #include "base/random.hpp"
+#include "base/system/process.hpp"
 #include "bench/support/orders.hpp"
 #include "server/redis/session.hpp"
 
@@ -79,9 +80,11 @@ void records(sim::simulation& world, replica& member, bool updates) {
 
 // A get or an update among 1,000 orders, beside 10 MB of other keys. With a budget, these have pushed the
 // orders into blocks before their first use.
-void orders_in_use(sim::simulation& world, replica& member, bool updates) {
+void orders_in_use(sim::simulation& world, replica& member, std::string_view what) {
     constexpr std::size_t count = 1'000;
+    const bool updates = what != "get order";
     replica area = member.area("site");
+    if (what == "update indexed order") WEFT_CHECK(area.add_index("order:", "placed"));
     auto orders = area.documents<bench::order>("order:");
     for (std::size_t at = 0; at < count; ++at)
         WEFT_CHECK(orders.put(bench::order_key(at), bench::order_of(at)));
@@ -160,6 +163,10 @@ int main(int argc, char** argv) try {
         {"SET", "*3\r\n$3\r\nSET\r\n$16\r\nkey:{:012}\r\n$3\r\nxxx\r\n"}};
     WEFT_CHECK(argc == 2);
     std::string_view what = argv[1];
+    if (constexpr std::string_view flat = "flat "; what.starts_with(flat)) {
+        what.remove_prefix(flat.size());
+        set_environment_variable("WEFT_FLAT_RECORDS", "1");
+    }
     sim::simulation world({.seed = 1});
     sim::host& a = world.add({.name = "a"});
     if (constexpr std::string_view packed = "packed "; what.starts_with(packed)) {
@@ -171,8 +178,8 @@ int main(int argc, char** argv) try {
         registers(world, *a, what);
     } else if (what == "put record" || what == "update record") {
         records(world, *a, what == "update record");
-    } else if (what == "get order" || what == "update order") {
-        orders_in_use(world, *a, what == "update order");
+    } else if (what.ends_with(" order")) {
+        orders_in_use(world, *a, what);
     } else if (what == "frozen read" || what == "state transfer") {
         whole_state(world, *a, what == "state transfer");
     } else if (what == "APPEND") {

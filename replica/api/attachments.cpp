@@ -94,7 +94,7 @@ result<attachment> reference_at(const replica& area, const object_scope& in,
 result<void> check_document(const transaction& t, const std::string& key) {
     bool is_there = false;
     auto read = t.untyped(key).inspect(
-        [&](const state_view& now, auto) { is_there = now.objects.creations_of(key) != nullptr; });
+        [&](const state_view& now, auto) { is_there = now.objects.is_document(key); });
     if (!read || is_there) return read;
     return fail(errc::not_found,
                 "there is no document '" + key + "': write it before you attach to it");

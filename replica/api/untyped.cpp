@@ -124,8 +124,7 @@ result<std::vector<type_id>> untyped_handle::types() const {
     std::vector<type_id> out;
     object_path::parts path(path_);
     auto was_read = access_->read_alone_at(path_, [&](const state_view& now) {
-        if (!is_document_ || now.objects.creations_of(path_.key()) != nullptr)
-            out = shown_types(now, path);
+        if (!is_document_ || now.objects.is_document(path_.key())) out = shown_types(now, path);
     });
     if (!was_read) return fail(was_read.error());
     if (asked_) std::erase_if(out, [&](type_id t) { return t != *asked_; });

@@ -64,7 +64,7 @@ result<record_step> plan_record(const store_access& all, const object_path& wher
     bool awaits_state = false;
     auto was_read = all.read([&](const state_view& now) {
         awaits_state = now.awaits_state;
-        is_document = is_document || now.objects.creations_of(where.key()) != nullptr;
+        is_document = is_document || now.objects.is_document(where.key());
         is_there = visit_record(now, path, nullptr, [&](const stored_fields& fields, bool is_map) {
             is_value = !is_map;
             is_same = is_value && (before == nullptr ? is_stored_map(fields, after)
@@ -151,8 +151,7 @@ result<bool> untyped_handle::has_place() const {
     bool out = false;
     auto was_read = inspect([&](const state_view& now, std::span<const std::string_view> path) {
         std::optional<unreadable_object> failure;
-        out = stored_fields(now.objects.find(path, {type_kind::map}), path, &now.conflicts, failure)
-                  .has_place();
+        out = stored_fields(now.objects.find_map(path), path, &now.conflicts, failure).has_place();
     });
     return was_read ? result<bool>(out) : fail(was_read.error());
 }

@@ -76,7 +76,9 @@ result<void> local_changes::prepare_expiry(operation& op) {
 // Carried moments that a write has outlived decide nothing any more, and cost each later write a search.
 result<void> local_changes::drop_outlived_moments(std::string_view key) {
     const keyspace& state = history_.objects();
-    if (!state.expiries().had_carried() || !state.moments_of(key).is_only_carried()) return {};
+    if (!state.expiries().had_carried() || state.is_flat(key) ||
+        !state.moments_of(key).is_only_carried())
+        return {};
     return remove_moment(key);
 }
 

@@ -30,8 +30,8 @@ result<void> local_changes::prepare(operation& op) {
     if (auto ready = prepare_expiry(op); !ready) return ready;
     bool is_field = op.path.size() > 1 && op.type.kind != type_kind::remove_wins_map;
     bool must_be_there = op.in_document && is_field;
-    op.in_document = is_field && container_of(op.path[1]).kind == type_kind::map &&
-                     state.creations_of(key) != nullptr;
+    op.in_document =
+        is_field && container_of(op.path[1]).kind == type_kind::map && state.is_document(key);
     if (must_be_there && !op.in_document) {
         return fail(errc::not_found, "no remove_wins_map " + shown(op.path.first(1)) +
                                          ": it was removed, or never put. Only a put of the whole "
@@ -87,6 +87,10 @@ result<void> local_changes::check_decidable(const operation& op) {
 }
 
 result<void> local_changes::take_sums(std::span<const std::string_view> path) {
+    if (const flat_map top = history_.objects().flat_map_of(path[0])) {
+        const auto cell = top.locate(path.subspan(1), {type_kind::lww_register}, nullptr);
+        if (!cell || cell->form != cell_form::sums) return {};
+    }
     const object* there = history_.objects().find_record(path, {type_kind::lww_register});
     if (there == nullptr || there->summed() == nullptr) return {};
     std::vector<sum_row> rows = there->summed()->taken_by(ids_.id());

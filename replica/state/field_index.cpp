@@ -40,18 +40,18 @@ kind_bits field_index::kinds() const {
     return out;
 }
 
-field_index::typed_entry field_index::entry_in(const map_store& fields, child_key key) const {
-    const child_entry* field = first_live(fields, field_);
-    if (field == nullptr) return {{{}, std::move(key)}};
-    type_id type = field->key.type();
-    const auto* writes = field->value.writes();
+field_index::typed_entry field_index::entry_in(const map_view& fields, child_key key) const {
+    const field_view field = fields.find(field_);
+    if (!field) return {{{}, std::move(key)}};
+    const type_id type = field.type();
     const std::array<std::string_view, 2> path{key.name(), field_};
     const bool is_unknown =
-        (ruled_by_ && writes != nullptr && ruled_by_->may_decide(path, type, writes->size())) ||
+        (ruled_by_ && is_register(type.kind) &&
+         ruled_by_->may_decide(path, type, field.writes())) ||
         (type.kind == type_kind::text &&
-         field->value.as<sequence_store>().items().size().points > ranked_characters_max);
+         field.entry().value.as<sequence_store>().items().size().points > ranked_characters_max);
     value made;
-    const value* content = is_unknown ? nullptr : single_value(field->value, type, made);
+    const value* content = is_unknown ? nullptr : single_value(field, made);
     if (content == nullptr) return {{value::absent(), std::move(key)}, value_kind::absent};
     typed_entry out{{comparable(*content), std::move(key)}};
     if (out.place.rank.kind() != value_kind::null) out.kind = content->kind();
@@ -63,7 +63,7 @@ std::optional<field_index::typed_entry> field_index::entry_of(const map_store& r
     const auto& all = root.children();
     const child_entry* map = all.find_entry(child_ref{key, {type_kind::map}});
     if (map != nullptr && map->value.unhidden().live())
-        return entry_in(map->value.unhidden().as<map_store>(), map->key);
+        return entry_in(&map->value.unhidden(), map->key);
     for (auto at = all.lower_bound(child_ref{key, before_all_types});
          at != all.end() && at->key.name() == key; ++at) {
         if (at->value.unhidden().live()) return typed_entry{{{}, at->key}};
@@ -77,8 +77,14 @@ void field_index::tally(const std::optional<typed_entry>& one, bool is_added) {
     entries = is_added ? entries + 1 : entries - 1;
 }
 
-void field_index::update(const map_store& root, std::string_view key) {
-    const std::optional<typed_entry> now = entry_of(root, key);
+void field_index::replace(std::string_view key, const map_view& before, const map_view& after) {
+    follows_ = covers(key);
+    if (!follows_) return;
+    before_ = entry_in(before, child_key({key, {type_kind::map}}));
+    update(entry_in(after, child_key({key, {type_kind::map}})), key);
+}
+
+void field_index::update(const std::optional<typed_entry>& now, std::string_view key) {
     const std::optional<typed_entry> before = std::exchange(before_, std::nullopt);
     whole_.is_current = false;
     if (follows_) {
@@ -108,9 +114,8 @@ void field_index::build(const keyspace& state, std::size_t count) {
         }
         std::optional<object> made;
         const std::optional<typed_entry> found =
-            at->is_record()
-                ? entry_in(at->with(is_indexed, made).as<map_store>(), child_key({key, {}}))
-                : entry_of(at->around(), key);
+            at->is_record() ? entry_in(&at->with(is_indexed, made), child_key({key, {}}))
+                            : entry_of(at->around(), key);
         if (found) entries_.insert(found->place);
         tally(found, true);
     }

@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/state/index_entries.hpp"
+#include "replica/state/map_view.hpp"
 #include "resolve/rules.hpp"
 
 #include <array>
@@ -65,8 +66,10 @@ public:
     }
     // Follows each before_change. `came_or_went`: an object of the key appeared or vanished.
     void after_change(const map_store& root, std::string_view key, bool came_or_went) {
-        if (follows_ || (came_or_went && covers(key))) update(root, key);
+        if (follows_ || (came_or_went && covers(key))) update(entry_of(root, key), key);
     }
+    // In place of these two, for a key that has only a map, before and after.
+    void replace(std::string_view key, const map_view& before, const map_view& after);
 
     bool release(std::size_t& left); // see ordered_map
     // For tests; builds the index again.
@@ -98,9 +101,9 @@ private:
     [[nodiscard]] bool covers(std::string_view key) const;
     [[nodiscard]] std::optional<typed_entry> entry_of(const map_store& root,
                                                       std::string_view key) const;
-    [[nodiscard]] typed_entry entry_in(const map_store& fields, child_key key) const;
+    [[nodiscard]] typed_entry entry_in(const map_view& fields, child_key key) const;
     void tally(const std::optional<typed_entry>& one, bool is_added);
-    void update(const map_store& root, std::string_view key);
+    void update(const std::optional<typed_entry>& now, std::string_view key);
 
     std::string prefix_;
     std::string field_;

@@ -1,5 +1,7 @@
 #include "replica/state/field_value.hpp"
 
+#include "replica/state/map_view.hpp"
+
 #include <bit>
 #include <cmath>
 
@@ -96,6 +98,11 @@ const value* single_value(const object& there, type_id type, value& made) {
         default: return nullptr;
     }
     return &made;
+}
+
+const value* single_value(const field_view& field, value& made) {
+    if (!field.is_flat_write()) return single_value(field.entry().value, field.type(), made);
+    return field.type().kind == type_kind::lww_register ? &(made = field.written()) : nullptr;
 }
 
 value comparable(const value& content) {

@@ -8,6 +8,8 @@
 // A field of a map as one value that can be compared: what indexes, live results and SQL agree on.
 namespace weft {
 
+class field_view;
+
 // A child of a map: its name and type, and the object.
 using child_entry = map_store::children_type::entry;
 
@@ -17,6 +19,8 @@ using child_entry = map_store::children_type::entry;
 // What a register, counter, flag or text holds, whatever rules say. The result lies in the object, or in
 // `made`. Null for the types that hold several values.
 [[nodiscard]] const value* single_value(const object& there, type_id type, value& made);
+// The same for a field of a view.
+[[nodiscard]] const value* single_value(const field_view& field, value& made);
 
 // The value as one of SQL's five kinds: null, integer, real, text or binary. true is 1, a timestamp is its
 // Unix milliseconds, JSON is its text, and NaN is null.

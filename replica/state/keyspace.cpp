@@ -64,10 +64,12 @@ void undo_log::clear() {
 contested keyspace::apply(const operation& op, value&& argument, dot at, hlc stamp,
                           const version_vector& dependencies, undo_log* undo,
                           const glimpse* found) {
-    if (cold_) [[unlikely]]
-        cold_->thaw_for(*this, op);
-    contested where;
     const operation_seen seen{dependencies, at};
+    contested where;
+    if (cold_) [[unlikely]] {
+        if (cold_->overwrite(*this, op, argument, seen, stamp, undo)) return where;
+        cold_->thaw_for(*this, op);
+    }
     bool is_sorted = is_of_sorted_set(op.path, op.type);
     if (is_sorted) orders_.before_change(root_, op.path);
     for (field_index& one : indexes_)

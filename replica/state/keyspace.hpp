@@ -3,6 +3,7 @@
 #include "replica/state/dropped_writes.hpp"
 #include "replica/state/expiry_index.hpp"
 #include "replica/state/field_index.hpp"
+#include "replica/state/map_view.hpp"
 #include "replica/state/read_gate.hpp"
 #include "replica/state/score_orders.hpp"
 #include "replica/types/state_digest.hpp"
@@ -112,6 +113,13 @@ public:
     // remove marks, or a register that holds only kept removes.
     [[nodiscard]] const object* find_record(std::span<const std::string_view> path,
                                             type_id type) const;
+    // As `find` and `find_record`, for a map. They decode no flat record.
+    [[nodiscard]] map_view find_map(std::span<const std::string_view> path) const;
+    [[nodiscard]] map_view find_map_record(std::span<const std::string_view> path) const;
+    // The map of that key, if the key is flat.
+    [[nodiscard]] flat_map flat_map_of(std::string_view key) const;
+    // Whether that key is a flat record.
+    [[nodiscard]] bool is_flat(std::string_view key) const { return cold_ && has_flat(key); }
     // The map that contains the last name of a path; null if that map is not there.
     [[nodiscard]] const map_store* around(std::span<const std::string_view> path) const;
     // The live types under one name. A read without a type takes the first.
@@ -148,7 +156,8 @@ public:
 
     // When the objects of `key` expire; never_ms if they do not.
     [[nodiscard]] std::int64_t moment_of(std::string_view key) const {
-        return may_hold_expiries() ? expiry_index::moment_of(root_of(key), key) : never_ms;
+        return may_hold_expiries() && !is_flat(key) ? expiry_index::moment_of(root_of(key), key)
+                                                    : never_ms;
     }
     // Whether the key has expired, and its objects are not removed yet.
     [[nodiscard]] bool is_hidden(std::string_view key) const {
@@ -166,6 +175,8 @@ public:
     void hide_upto(std::int64_t now_ms, const expiry_index::flip& flipped);
     // Which keys expire, and when.
     [[nodiscard]] const expiry_index& expiries() const { return expiries_; }
+    // Whether `key` is a remove_wins_map.
+    [[nodiscard]] bool is_document(std::string_view key) const;
     // The creations of the remove_wins_map `key`; null if there is none.
     [[nodiscard]] const creation_store* creations_of(std::string_view key) const;
 
@@ -286,6 +297,7 @@ private:
         return *this;
     }
     [[nodiscard, gnu::noinline]] const keyspace& paged_holder_of(std::string_view key) const;
+    [[nodiscard]] bool has_flat(std::string_view key) const;
     [[nodiscard]] std::uint64_t paged_bytes() const;
     object_weight insert(const child_ref& where, object&& whole);
 

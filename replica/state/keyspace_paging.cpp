@@ -10,6 +10,36 @@ const keyspace& keyspace::paged_holder_of(std::string_view key) const {
     return cold_->holder_of(*this, key);
 }
 
+bool keyspace::has_flat(std::string_view key) const {
+    return cold_->flat().records().find(child_ref{key, {}}) != nullptr;
+}
+
+flat_map keyspace::flat_map_of(std::string_view key) const {
+    const flat_record* record = cold_ ? cold_->flat().records().find(child_ref{key, {}}) : nullptr;
+    return record == nullptr ? flat_map() : flat_map(record->content(), cold_->flat().tables());
+}
+
+map_view keyspace::find_map_record(std::span<const std::string_view> path) const {
+    const flat_map top = cold_ && !path.empty() ? flat_map_of(path[0]) : flat_map();
+    if (!top) return find_record(path, {type_kind::map});
+    cold_->count_hit();
+    if (path.size() == 1) return map_view(top);
+    const auto cell = top.locate(path.subspan(1), {type_kind::map}, nullptr);
+    return cell ? map_view(top.map_in(cell->content)) : map_view();
+}
+
+map_view keyspace::find_map(std::span<const std::string_view> path) const {
+    map_view out = find_map_record(path);
+    if (!out.live()) out = {};
+    return out;
+}
+
+bool keyspace::is_document(std::string_view key) const {
+    if (const flat_map top = cold_ ? flat_map_of(key) : flat_map())
+        return top.find({creations_field, {type_kind::remove_wins_map}}) != nullptr;
+    return creations_of(key) != nullptr;
+}
+
 std::shared_ptr<const keyspace> keyspace::decoded(std::string_view key) const {
     return cold_ ? cold_->decoded(key) : nullptr;
 }

@@ -74,8 +74,12 @@ contested keyspace::series::take(dot at, hlc stamp, const version_vector& depend
     bool is_plain = undo == nullptr && is_plain_field_write(op);
     if (is_plain && is_beside_last(op))
         return into_.apply_beside(op, std::move(op.argument), {dependencies, at}, stamp);
-    if (into_.cold_) [[unlikely]] // `touches_expiry` sees only hot keys
-        into_.cold_->thaw_for(into_, op);
+    if (into_.cold_) [[unlikely]] {
+        last_ = nullptr;
+        if (into_.cold_->overwrite(into_, op, op.argument, {dependencies, at}, stamp, undo))
+            return {};
+        into_.cold_->thaw_for(into_, op); // `touches_expiry` sees only hot keys
+    }
     is_plain = is_plain && !(into_.may_hold_expiries() && into_.touches_expiry(op));
     contested out = into_.apply(op, std::move(op.argument), at, stamp, dependencies, undo, where);
     last_ = is_plain && !out.dropped ? &op : nullptr;

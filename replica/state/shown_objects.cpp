@@ -138,6 +138,13 @@ std::size_t count_shown_keys(const state_view& now, std::string_view prefix, boo
     return out;
 }
 
+// No rule hides a map in a flat record, because that has no concurrent writes.
+map_view find_shown_map(const state_view& now, std::span<const std::string_view> path) {
+    if (now.conflicts.rules().empty() || now.objects.is_flat(path[0]))
+        return now.objects.find_map(path);
+    return find_shown(now, path, {type_kind::map});
+}
+
 std::vector<type_id> shown_types(const state_view& now, std::span<const std::string_view> path) {
     std::vector<type_id> out = now.objects.types_at(path);
     if (!now.conflicts.rules().empty())
@@ -178,6 +185,9 @@ list_content content_of_list(const state_view& now, std::span<const std::string_
 
 // Mostly the element is the item that first stood for the object.
 bool is_listed(const keyspace& state, std::span<const std::string_view> path) {
+    if (const flat_map top = state.flat_map_of(path[0]);
+        top && top.locate(path.subspan(1), {type_kind{type_in_object_name(path.back())}}, nullptr))
+        return true;
     const object* list = state.find(path.first(path.size() - 1), {type_kind::list});
     if (list == nullptr) return false;
     const sequence& items = list->as<sequence_store>().items();

@@ -57,6 +57,9 @@ find_shown(const state_view& now, std::span<const std::string_view> path, type_i
                ? nullptr
                : there;
 }
+// The same for a map. It decodes no flat record.
+[[nodiscard]] map_view find_shown_map(const state_view& now,
+                                      std::span<const std::string_view> path);
 // The types that readers see under one name. A read without a type takes the first.
 [[nodiscard]] std::vector<type_id> shown_types(const state_view& now,
                                                std::span<const std::string_view> path);

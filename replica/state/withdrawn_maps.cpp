@@ -32,11 +32,16 @@ bool is_withdrawn(const object* map) {
     return marks != nullptr && lacks_marked_field(map->as<map_store>(), marks->as<map_store>());
 }
 
+bool is_withdrawn(const field_view& field) {
+    return field.type().kind == type_kind::map &&
+           field.map().has({emptied_field, {type_kind::map}}) && is_withdrawn(&field.entry().value);
+}
+
 std::size_t next_emptied(const keyspace& state, std::span<const std::string_view> path,
                          std::size_t after) {
     for (std::size_t depth = after + 1; depth < path.size(); ++depth) {
         if (!is_object_name(path[depth - 1]) && container_of(path[depth]).kind == type_kind::map &&
-            marks_of_emptied(state.find_record(path.first(depth), {type_kind::map})) != nullptr)
+            state.find_map_record(path.first(depth)).has({emptied_field, {type_kind::map}}))
             return depth;
     }
     return 0;

@@ -19,6 +19,8 @@ inline constexpr std::string_view emptied_field = "_weft_emptied";
 [[nodiscard]] const object* marks_of_emptied(const object* map);
 // Whether the map, which may be null, has marks, and lacks a field that they name.
 [[nodiscard]] bool is_withdrawn(const object* map);
+// The same for a field of any type.
+[[nodiscard]] bool is_withdrawn(const field_view& field);
 // How many names of `path` lead to the next map with marks, beyond the first `after` names. 0 if no such
 // map lies above the object at `path`.
 [[nodiscard]] std::size_t

@@ -30,17 +30,17 @@ void add_marks(const stored_fields& map, const member_tree& of, const object_pat
          std::span(of.parts).first(of.what == form::choice ? 1 : of.parts.size())) {
         std::string_view name = one.name;
         for (const former_field* former : one.former) {
-            if (!former->is_one_way() && map.find(former->name) != nullptr) name = former->name;
+            if (!former->is_one_way() && map.find(former->name)) name = former->name;
         }
-        const auto* there = map.find(name);
-        if (there == nullptr || one.is_optional) continue;
+        const field_view there = map.find(name);
+        if (!there || one.is_optional) continue;
         const object_path mark = marks.child(name);
         const object_path::parts parts(mark);
         if (std::span<const std::string_view>(parts).size() > limits::map_depth_max) return;
         if (one.is_whole || one.what == form::value || one.what == form::list) {
             out.push_back(mark);
-        } else if (there->key.type().kind == type_kind::map && one.what != form::dictionary) {
-            add_marks(map.below(name, &there->value),
+        } else if (there.type().kind == type_kind::map && one.what != form::dictionary) {
+            add_marks(map.below(name, there.map()),
                       one.defaults != nullptr ? one.defaults(one) : one, mark, out);
         }
     }
@@ -52,17 +52,16 @@ std::optional<std::vector<object_path>>
 marks_for_emptying(const state_view& now, const object_path& above, const member_tree& member) {
     const object_path::parts parts(above);
     std::optional<unreadable_object> failure;
-    const stored_fields around(now.objects.find(parts, {type_kind::map}), parts, &now.conflicts,
-                               failure);
+    const stored_fields around(now.objects.find_map(parts), parts, &now.conflicts, failure);
     const std::string_view name = around.name_in_use(member.name, member.former);
-    const auto* there = around.find(name, {type_kind::map});
+    const field_view there = around.find(name, {type_kind::map});
     std::vector<object_path> out;
-    if (there == nullptr || there->key.type().kind != type_kind::map) return out;
-    if (is_withdrawn(&there->value)) return std::nullopt;
+    if (!there || there.type().kind != type_kind::map) return out;
+    if (is_withdrawn(there)) return std::nullopt;
     const object_path map = above.child(name);
     const rules& all = now.conflicts.rules();
-    if (!all.any_keeps_removes() || !keeps_removes_in(there->value, there->key.type(), all, map))
-        add_marks(around.below(name, &there->value), member.defaults(member),
+    if (!all.any_keeps_removes() || !keeps_removes_in(there.entry().value, there.type(), all, map))
+        add_marks(around.below(name, there.map()), member.defaults(member),
                   map.child(emptied_field), out);
     return out;
 }

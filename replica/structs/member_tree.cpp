@@ -127,8 +127,7 @@ private:
         }
         auto look = [&](const state_view& now) {
             awaits_state_ = now.awaits_state;
-            visit(stored_fields(now.objects.find(parts, {type_kind::map}), parts, &now.conflicts,
-                                failure));
+            visit(stored_fields(now.objects.find_map(parts), parts, &now.conflicts, failure));
         };
         keep(all_.read(std::ref(look)));
         return failure;
@@ -164,7 +163,7 @@ private:
 
     void remove(std::string_view name) {
         bool is_there = false;
-        read([&](const stored_fields& now) { is_there = now.find(name) != nullptr; });
+        read([&](const stored_fields& now) { is_there = static_cast<bool>(now.find(name)); });
         if (is_there && outcome_) keep(map_handle(all_, path_).remove_field(name));
     }
 
@@ -182,16 +181,15 @@ private:
         }
         read([&](const stored_fields& now) {
             out.name = now.name_in_use(member.name, member.former);
-            const auto* there = now.find(out.name, usual_type(member));
-            if (there == nullptr) return;
-            out.type = there->key.type();
-            out.is_withdrawn = out.type->kind == type_kind::map && is_withdrawn(&there->value);
+            const field_view there = now.find(out.name, usual_type(member));
+            if (!there) return;
+            out.type = there.type();
+            out.is_withdrawn = is_withdrawn(there);
             out.has_siblings = member.is_named && now.has_siblings(member.name, member.former);
             if (member.what != form::value && !is_register(out.type->kind)) return;
             if (member.shape != nullptr && member.shape->as_json != nullptr &&
-                !is_register(out.type->kind) &&
-                now.container(member.name, member.former) != nullptr) {
-                out.content = member.shape->as_json(now, *there);
+                !is_register(out.type->kind) && now.container(member.name, member.former)) {
+                out.content = member.shape->as_json(now, there);
                 return;
             }
             value made;
@@ -387,7 +385,7 @@ private:
         std::set<value> known(all.begin(), all.end());
         known.insert(shown.begin(), shown.end());
         read([&](const stored_fields& now) {
-            const auto* writes = now.find(name)->value.writes();
+            const auto* writes = now.find(name).entry().value.writes();
             if (writes == nullptr || now.is_governed(name, {})) return;
             for (const auto& one : *writes) {
                 for (const value& file :

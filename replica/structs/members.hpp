@@ -122,7 +122,7 @@ template <class T>
             using member = std::remove_cvref_t<decltype(std::declval<T>().*line.member)>;
             if (!line.is_key || !value_member<member> || is_optional<member>) return;
             has_key = true;
-            is_stored = is_stored || from.find(from.name_in_use(line.name, former)) != nullptr;
+            is_stored = is_stored || from.find(from.name_in_use(line.name, former));
         });
     }
     return has_key && !is_stored;
@@ -210,7 +210,7 @@ bool read_field(const stored_fields& from, std::string_view name, former_fields 
                 struct_codec::read_map(one, into.emplace_back());
             }
         }
-        return from.find(name) != nullptr;
+        return static_cast<bool>(from.find(name));
     } else {
         return false;
     }
@@ -396,11 +396,11 @@ template <class Struct>
 read_struct(const state_view& now, const object_path& path,
             std::optional<element_fragment>* left_out = nullptr) {
     object_path::parts parts(path);
-    const object* there = find_shown(now, parts, {type_kind::map});
-    if (there == nullptr) return std::optional<Struct>();
+    map_view there = find_shown_map(now, parts);
+    if (!there) return std::optional<Struct>();
     std::optional<unreadable_object> failure;
     Struct out{};
-    struct_codec::read_map({there, parts, &now.conflicts, failure, left_out}, out);
+    struct_codec::read_map({std::move(there), parts, &now.conflicts, failure, left_out}, out);
     if (failure) return fail(failure->why());
     return std::optional(std::move(out));
 }
@@ -415,8 +415,8 @@ template <class T>
     std::optional<T> out;
     auto done = from.read_at(path.child(name), [&](const state_view& now) {
         struct_codec::read_field(
-            {now.objects.find(parts, {type_kind::map}), parts, &now.conflicts, failure, &left_out},
-            name, {}, out);
+            {now.objects.find_map(parts), parts, &now.conflicts, failure, &left_out}, name, {},
+            out);
     });
     struct_codec::report(from, left_out);
     if (!done || failure) return fail(done ? failure->why() : done.error());

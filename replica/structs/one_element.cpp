@@ -13,8 +13,7 @@ bool narrow_to_element(const store_access& all, const object_path& map, std::siz
     (void)all.read([&](const state_view& now) { // a transaction always reads
         const object_path::parts path(map);
         std::optional<unreadable_object> failure;
-        const stored_fields fields(now.objects.find(path, {type_kind::map}), path, &now.conflicts,
-                                   failure);
+        const stored_fields fields(now.objects.find_map(path), path, &now.conflicts, failure);
         const std::vector<stored_fields> stored =
             fields.is_empty() ? std::vector<stored_fields>() : fields.list(after.name);
         if (stored.size() != size) return;

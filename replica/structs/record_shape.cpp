@@ -58,7 +58,7 @@ bool lacks_key_of(const stored_fields& element, const shape_type& type) {
     bool has_key = false;
     for (const shape_member& one : *type.members) {
         if (!one.is_key || one.type.what != tree_form::value || one.type.is_optional) continue;
-        if (element.find(element.name_in_use(one.name, one.former)) != nullptr) return false;
+        if (element.find(element.name_in_use(one.name, one.former))) return false;
         has_key = true;
     }
     return has_key;
@@ -112,7 +112,7 @@ private:
                     read_map(one, part.parts.emplace_back(part_of_type(*part.shape->inner, "")));
                 }
             }
-            return from.find(name) != nullptr && !from.is_null(name);
+            return from.find(name) && !from.is_null(name);
         }
         auto map = part.is_whole ? from.whole(name) : from.map(name);
         if (map) read_map(*map, part);
@@ -137,9 +137,9 @@ private:
     bool read_value(const stored_fields& from, member_tree& part) const {
         const shape_type& type = *part.shape;
         if (type.holds == shape_type::kind::any) {
-            if (const auto* field = from.container(part.name, part.former)) {
-                part.content = containers_ == nullptr ? type.as_json(from, *field)
-                                                      : (*containers_)(from, *field);
+            if (const field_view field = from.container(part.name, part.former)) {
+                part.content = containers_ == nullptr ? type.as_json(from, field)
+                                                      : (*containers_)(from, field);
                 return true;
             }
         }

@@ -32,7 +32,7 @@ struct shape_type {
     const shape_type* inner = nullptr;                  // of a dictionary, set or list
     const std::vector<shape_member>* members = nullptr; // of a record
     // Of the kind `any`: what a map, set, list or multi-value register holds, as one JSON value.
-    value (*as_json)(const stored_fields& in, const stored_fields::entry& field) = nullptr;
+    value (*as_json)(const stored_fields& in, const field_view& field) = nullptr;
     bool is_whole = false;        // as in field_of
     bool has_attachments = false; // as in member_tree
     bool is_name = true; // false: its strings count as numbers where rows without a key are paired
@@ -65,8 +65,7 @@ struct whole_shape {
 [[nodiscard]] value missing_value(const shape_member& member);
 
 // Gives what a member of the kind `any` reads of a map, set, list or multi-value register.
-using container_reader =
-    std::function<value(const stored_fields& in, const stored_fields::entry& field)>;
+using container_reader = std::function<value(const stored_fields& in, const field_view& field)>;
 // Reads a map as a record. Parts without a field and without a default are absent. Without `containers`, a
 // member of the kind `any` reads a container as JSON.
 [[nodiscard]] member_tree read_by_shape(const stored_fields& from, const shape_type& record,

@@ -44,7 +44,7 @@ bool is_stored_map(const stored_fields& map, const member_tree& whole, bool as_r
 bool is_stored(const stored_fields& in, const member_tree& part, bool as_read) {
     using form = member_tree::form;
     std::string_view name = in.name_in_use(part.name, part.former);
-    if (in.find(name) == nullptr || (in.is_null(name) && part.what != form::value))
+    if (!in.find(name) || (in.is_null(name) && part.what != form::value))
         return is_empty_part(part) || (part.what == form::list && part.parts.empty()) ||
                (as_read && !part.is_optional &&
                 (part.what == form::value || part.what == form::record));
@@ -102,9 +102,9 @@ bool has_unseen_value(const stored_fields& in, const member_tree& as_read) {
     using form = member_tree::form;
     if (as_read.what == form::set || as_read.what == form::list) return false;
     std::string_view name = in.name_in_use(as_read.name, as_read.former);
-    const stored_fields::entry* field = in.find(name);
-    if (field == nullptr) return false;
-    if (field->value.writes() != nullptr) {
+    const field_view field = in.find(name);
+    if (!field) return false;
+    if (field.writes() > 0) {
         if (as_read.is_whole)
             return in.is_governed(as_read.name, as_read.former) && !is_stored(in, as_read, true);
         if (as_read.what != form::value || !in.is_governed(as_read.name, as_read.former))
@@ -113,9 +113,8 @@ bool has_unseen_value(const stored_fields& in, const member_tree& as_read) {
         const value* stored = in.value_of(as_read.name, as_read.former, made);
         return stored != nullptr && !reads_as(as_read, *stored);
     }
-    auto map = field->key.type().kind == type_kind::map && as_read.what != form::value
-                   ? in.map(name)
-                   : std::nullopt;
+    auto map = field.type().kind == type_kind::map && as_read.what != form::value ? in.map(name)
+                                                                                  : std::nullopt;
     if (!map) return false;
     auto is_unseen = [&](const member_tree& one) { return has_unseen_value(*map, one); };
     auto is_new_entry = [&](std::string_view entry) {
@@ -128,7 +127,7 @@ bool has_unseen_value(const stored_fields& in, const member_tree& as_read) {
 
 bool was_emptied_unseen(const stored_fields& in, const member_tree& as_read) {
     std::string_view name = in.name_in_use(as_read.name, as_read.former);
-    if (!as_read.is_optional || is_empty_part(as_read) || in.find(name) != nullptr) return false;
+    if (!as_read.is_optional || is_empty_part(as_read) || in.find(name)) return false;
     if (as_read.what == member_tree::form::value || as_read.is_whole)
         return in.is_governed(as_read.name, as_read.former);
     if (as_read.what == member_tree::form::set || as_read.what == member_tree::form::list)

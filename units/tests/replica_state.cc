@@ -4,6 +4,7 @@
 #include "tests/replica/state/device_text_test.cpp"
 #include "tests/replica/state/digest_ranges_test.cpp"
 #include "tests/replica/state/flat_record_test.cpp"
+#include "tests/replica/state/flat_writes_test.cpp"
 #include "tests/replica/state/keyspace_test.cpp"
 #include "tests/replica/state/large_keys_test.cpp"
 #include "tests/replica/state/state_image_test.cpp"

@@ -1,9 +1,10 @@
 // How a flat record becomes a tree.
+#include "base/check.hpp"
+#include "replica/state/flat/flat_dots.hpp"
 #include "replica/state/flat/flat_record.hpp"
 #include "replica/state/part_codec.hpp"
 #include "replica/state/path_codec.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace weft {
@@ -44,22 +45,11 @@ bool may_have_form(type_kind kind, cell_form form) {
 // Malformed bytes are an error of the reader that a function gets.
 class flat_decoder {
 public:
-    flat_decoder(byte_reader& in, const flat_tables& tables)
-        : tables_(&tables), base_{read_origin(in), in.varint()}, stamp_{in.u64()} {}
+    flat_decoder(const stamped_dot& base, const flat_tables& tables)
+        : tables_(&tables), base_(base) {}
 
-    // Stores take the dot also after an error.
-    [[nodiscard]] std::pair<dot, hlc> read_dot(byte_reader& in) const {
-        dot at = base_;
-        hlc stamp = stamp_;
-        if (const std::uint64_t lead = in.varint(); lead % 2 == 0) {
-            const std::uint64_t distance = (lead + 2) / 4;
-            at.counter = lead % 4 == 0 ? at.counter + distance : at.counter - distance;
-        } else {
-            at = {read_origin(in), in.varint()};
-            stamp.raw += static_cast<std::uint64_t>(in.zigzag());
-        }
-        if (at.counter == 0) in.reject("a dot with counter 0");
-        return {{at.replica, std::max<std::uint64_t>(at.counter, 1)}, stamp};
+    [[nodiscard]] stamped_dot read_dot(byte_reader& in) const {
+        return read_flat_dot(in, base_, *tables_);
     }
 
     [[nodiscard]] map_store read_map(byte_reader& in, std::size_t depth,
@@ -81,19 +71,6 @@ public:
         return out;
     }
 
-private:
-    [[nodiscard]] replica_id read_origin(byte_reader& in) const {
-        const std::optional<replica_id> out = tables_->origin(in.varint());
-        if (!out) in.reject("an unknown origin");
-        return out.value_or(replica_id{});
-    }
-
-    static void add(map_store& into, const child_ref& name, object content) {
-        object& there = into.find_or_insert(name);
-        there = std::move(content);
-        into.settle(name, there, false);
-    }
-
     // Adds the cell's objects to a map that lies at `depth`. False if the cell is malformed.
     [[nodiscard]] bool read_cell(byte_reader& in, const child_ref& name, cell_form form,
                                  std::size_t depth, map_store& into) const {
@@ -113,9 +90,16 @@ private:
         return in.good() && in.at_end();
     }
 
+private:
+    static void add(map_store& into, const child_ref& name, object content) {
+        object& there = into.find_or_insert(name);
+        there = std::move(content);
+        into.settle(name, there, false);
+    }
+
     void read_list(byte_reader& in, const child_ref& name, std::size_t depth,
                    map_store& into) const {
-        const dot written = read_dot(in).first;
+        const dot written = read_dot(in).at;
         const std::size_t size = read_u16(in);
         table_reader table(in, size);
         map_store objects = map_store::of_list();
@@ -144,8 +128,7 @@ private:
     }
 
     const flat_tables* tables_;
-    dot base_;
-    hlc stamp_;
+    stamped_dot base_;
 };
 
 } // namespace
@@ -153,11 +136,19 @@ private:
 std::optional<decoded_record> decode_flat(byte_view record, const flat_tables& tables,
                                           const field_filter& wanted) {
     byte_reader in(record);
-    const flat_decoder parts(in, tables);
+    const flat_decoder parts(read_flat_base(in, tables), tables);
     decoded_record out;
-    if (in.u8() != 0) out.moments.insert({parts.read_dot(in).first, never_ms});
+    if (in.u8() != 0) out.moments.insert({parts.read_dot(in).at, never_ms});
     out.map = {parts.read_map(in, 1, wanted)};
     if (!in.good() || !in.at_end()) return std::nullopt;
+    return out;
+}
+
+map_store flat_map::decode(const flat_field& only) const {
+    map_store out;
+    byte_reader in(cell(only));
+    WEFT_CHECK(flat_decoder(base(), *tables_)
+                   .read_cell(in, {only.key.name(), only.key.type()}, only.form, 1, out));
     return out;
 }
 

@@ -1,5 +1,6 @@
 // How a tree becomes a flat record.
 #include "replica/state/field_value.hpp"
+#include "replica/state/flat/flat_dots.hpp"
 #include "replica/state/flat/flat_record.hpp"
 #include "replica/state/flat/limits.hpp"
 
@@ -12,11 +13,6 @@ namespace {
 // No cell takes less, with its end.
 constexpr std::size_t cell_bytes_min = 4;
 constexpr std::size_t cells_max = limits::flat_record_bytes_max / cell_bytes_min;
-
-struct dated_dot {
-    dot at;
-    hlc stamp;
-};
 
 // Whether the object is too large for a cell, as far as that shows without a pass over it.
 bool exceeds_any_cell(const object& leaf) {
@@ -78,7 +74,7 @@ std::optional<cell_form> cell_form_of(const child_entry& one) {
 }
 
 // Most cells are of the change that has created the record. It looks at `left` objects at most.
-void find_oldest_write(const map_store& in, std::size_t& left, std::optional<dated_dot>& out) {
+void find_oldest_write(const map_store& in, std::size_t& left, std::optional<stamped_dot>& out) {
     for (auto at = in.children().begin(); left > 0 && at != in.children().end(); ++at) {
         --left;
         if (const auto* below = std::get_if<map_store>(&at->value.data()))
@@ -114,33 +110,22 @@ private:
 // Each function gives false if the record has no flat form.
 class flat_encoder {
 public:
-    flat_encoder(flat_tables::numbering& numbers, const dated_dot& base)
+    flat_encoder(flat_tables::numbering& numbers, const stamped_dot& base)
         : numbers_(&numbers), base_(base) {}
 
     [[nodiscard]] bool write_record(byte_writer& out, const map_store& fields,
                                     const expiry_store& moments) {
         if (moments.size() > 1 || (!moments.empty() && moments.begin()->payload != never_ms))
             return false;
-        out.varint(numbers_->number_of(base_.at.replica));
-        out.varint(base_.at.counter);
-        out.u64(base_.stamp.raw);
+        write_flat_base(out, base_, *numbers_);
         out.varint(moments.size());
         for (const auto& mark : moments) write_dot(out, {mark.at, base_.stamp});
         return write_map(out, fields) && out.size() <= limits::flat_record_bytes_max;
     }
 
 private:
-    void write_dot(byte_writer& out, const dated_dot& one) {
-        constexpr std::uint64_t near_max = 1U << 20U;
-        const bool is_before = one.at.counter < base_.at.counter;
-        const std::uint64_t distance =
-            is_before ? base_.at.counter - one.at.counter : one.at.counter - base_.at.counter;
-        if (one.at.replica == base_.at.replica && one.stamp == base_.stamp && distance < near_max)
-            return out.varint(2 * ((2 * distance) - (is_before ? 1 : 0)));
-        out.u8(1);
-        out.varint(numbers_->number_of(one.at.replica));
-        out.varint(one.at.counter);
-        out.zigzag(static_cast<std::int64_t>(one.stamp.raw - base_.stamp.raw));
+    void write_dot(byte_writer& out, const stamped_dot& one) {
+        write_flat_dot(out, one, base_, *numbers_);
     }
 
     [[nodiscard]] bool write_map(byte_writer& out, const map_store& map) {
@@ -227,7 +212,7 @@ private:
     }
 
     flat_tables::numbering* numbers_;
-    dated_dot base_;
+    stamped_dot base_;
 };
 
 } // namespace
@@ -235,10 +220,10 @@ private:
 std::optional<bytes> encode_flat(const map_store& fields, const expiry_store& moments,
                                  flat_tables::numbering& numbers) {
     std::size_t left = cells_max;
-    std::optional<dated_dot> oldest;
+    std::optional<stamped_dot> oldest;
     find_oldest_write(fields, left, oldest);
     byte_writer out;
-    if (!flat_encoder(numbers, oldest.value_or(dated_dot())).write_record(out, fields, moments))
+    if (!flat_encoder(numbers, oldest.value_or(stamped_dot())).write_record(out, fields, moments))
         return std::nullopt;
     return out.take();
 }

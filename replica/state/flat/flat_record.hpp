@@ -8,8 +8,8 @@
 // A flat record is a key whose only object is a map, as one string of bytes. Its names, types and replica ids
 // lie in the flat_tables of its keyspace. It is only in memory, so its form may change in any release.
 //
-//   record   origin, counter and stamp of its oldest write; 0, or 1 and the dot of the mark "never expires";
-//            then a map
+//   record   origin, counter and stamp of its oldest write when it was encoded; 0, or 1 and the dot of the
+//            mark "never expires"; then a map
 //   map      a table, whose head is the number of a shape. It has one cell for each field of that shape
 //   table    u16 head; u16 end of each cell, counted from the first cell; then the cells
 //   dot      2 * zigzag(counter less the record's), if origin and stamp are the record's. Else 1, origin,
@@ -36,6 +36,10 @@ public:
     [[nodiscard]] std::uint64_t state_bytes() const { return head_->state_bytes; }
     [[nodiscard]] std::uint64_t memory_bytes() const { return sizeof(head) + head_->size; }
 
+    // A copy in which `fresh` has the place of `cell`. That and its `moving` ends are from flat_map::locate.
+    [[nodiscard]] flat_record with_cell(byte_view cell, std::span<const byte_view> moving,
+                                        byte_view fresh, std::uint64_t state_bytes) const;
+
 private:
     struct head { // the content follows it
         std::atomic<std::uint32_t> owners;
@@ -43,6 +47,9 @@ private:
         std::uint32_t state_bytes;
         void destroy() noexcept; // for counted_pointer
     };
+
+    flat_record(std::size_t size, std::uint64_t state_bytes); // the caller fills it
+    [[nodiscard]] std::byte* data() { return reinterpret_cast<std::byte*>(head_.get() + 1); }
 
     counted_pointer<head> head_;
 };

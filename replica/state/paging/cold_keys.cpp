@@ -212,15 +212,19 @@ bool cold_keys::purge(keyspace& of, block_purge& progress) {
     return progress.idle_calls > 1 + blocks / (purged_at_once * block_table::searched_per_block);
 }
 
-void cold_keys::thaw_for(keyspace& of, const operation& op) {
-    constexpr std::size_t dropped_at_once = 32;
+void cold_keys::count_operation() {
     if (table_.sink() != nullptr) table_.sink()->throw_if_failed();
     work_ += operation_work;
+    pins_.is_whole_stale = true;
+}
+
+void cold_keys::thaw_for(keyspace& of, const operation& op) {
+    constexpr std::size_t dropped_at_once = 32;
+    count_operation();
     if (op.what == action::remove && op.path.size() == 1 && packs_keys()) {
         if (removed_.size() >= dropped_at_once) drop_removed(of);
         removed_.emplace(op.path[0]);
     }
-    pins_.is_whole_stale = true;
     if (op.path[0] == sweep_.last_written) return;
     thaw(of, op.path[0], true);
     sweep_.last_written = op.path[0];
@@ -406,7 +410,8 @@ void cold_keys::evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_
 std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_t now_ms,
                                batch& into) {
     const bool was_flat = flat_.find(key).has_value();
-    if (was_flat) thaw(of, key, false);
+    const usage* known = std::as_const(written_).find(child_ref{key, {}});
+    if (was_flat && (known == nullptr || !known->is_recent)) thaw(of, key, false);
     usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
     const bool is_recent = std::exchange(used.is_recent, false);
     if (is_recent) used.stays_until_ms = now_ms + large_key_stays_ms;

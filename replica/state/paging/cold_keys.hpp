@@ -15,9 +15,10 @@
 // string of bytes in memory (flat/flat_record.hpp), or it lies *packed* in the blocks of a table. Only a
 // state with a budget has blocks.
 //
-//   write    first *thaws* its key, which moves the whole key to the tree. Its packed form is then stale
+//   write    first *thaws* its key, which moves the whole key to the tree. Its packed form is then stale. Only
+//            a plain overwrite leaves a flat key flat
 //   read     of a cold key decodes it into a keyspace of its own. That is *pinned* for the reader, and cached
-//            if the key is packed
+//            if the key is packed. A map_view reads a flat key in place
 //   walk     takes *windows*: stretches of the tree, or a few decoded keys
 //   scan     takes windows, too, but leaves records packed until a field is read: scan_cursor.hpp
 //   evict    a hand sweeps over the hot keys, and packs those that were not written since its last pass. If
@@ -65,6 +66,10 @@ public:
     }
     // As in keyspace.
     [[nodiscard]] const keyspace& holder_of(const keyspace& of, std::string_view key) const;
+    // For the status: a reader has found its key in memory.
+    void count_hit() const {
+        if (cache_) cache_->count_read(true);
+    }
     // It has no cold key from `end` on. `ends` may end it before an earlier key.
     [[nodiscard]] key_window window(const keyspace& of, std::string_view first,
                                     std::string_view end, const keyspace::packed_taker& takes,
@@ -93,6 +98,13 @@ public:
                          const std::function<void(std::string_view)>& visit) const;
     [[nodiscard]] std::string_view keep_name(std::string_view key) const;
     void unpin();
+
+    // ---- flat_writes.cpp
+
+    // As keyspace::apply, for a write over a register of a flat key whose only write it has seen. False, with
+    // nothing changed, for all other operations, and if the record would grow beyond its limit.
+    [[nodiscard]] bool overwrite(keyspace& of, const operation& op, const value& argument,
+                                 const operation_seen& seen, hlc stamp, undo_log* undo);
 
     // ---- cold_keys.cpp
 
@@ -208,6 +220,7 @@ private:
     [[nodiscard]] std::uint64_t hot_bytes(const keyspace& of) const; // with the flat keys
     void set_staying(std::string_view key, usage& used, std::uint64_t size);
     [[nodiscard]] bool has_room_for_large(std::uint64_t slack_bytes) const;
+    void count_operation();
     void end_growth(const keyspace& of);
     [[nodiscard]] std::uint64_t evictable_key_bytes(const keyspace& of) const;
     void review(keyspace& of, std::int64_t now_ms);
@@ -234,8 +247,8 @@ private:
     flat_keys flat_;
     // The keys that were thawed since the last `flatten`. Nothing before the first one.
     std::optional<ordered_map<child_key, no_payload, child_less>> unflattened_;
-    // With a budget, the keys that were thawed, also removed ones. The table has no other key that is hot or
-    // flat.
+    // With a budget, the keys that were thawed or overwritten, also removed ones. The table has no other key
+    // that is hot or flat.
     ordered_map<child_key, usage, child_less> written_;
     object_weight flat_weight_; // of the flat keys
     object_weight weight_;      // of all cold keys

@@ -97,7 +97,7 @@ std::shared_ptr<const keyspace> cold_keys::decoded(std::string_view key, bool co
 
 std::shared_ptr<const record_run> cold_keys::record(std::string_view key) const {
     if (const std::optional<packed_key> flat = flat_.find(key)) {
-        if (cache_) cache_->count_read(true);
+        count_hit();
         return std::make_shared<const record_run>(record_run{.records = {*flat}});
     }
     const key_block* block = is_written(key) ? nullptr : table_.block_of(key);

@@ -20,6 +20,12 @@ void flat_keys::add(std::string_view key, byte_view content, std::uint64_t state
     memory_bytes_ += memory_of_flat_key(key, added);
 }
 
+void flat_keys::replace(std::string_view key, flat_record fresh) {
+    flat_record& there = *records_.find(child_ref{key, {}});
+    memory_bytes_ += memory_of_flat_key(key, fresh) - memory_of_flat_key(key, there);
+    there = std::move(fresh);
+}
+
 void flat_keys::erase(std::string_view key) {
     memory_bytes_ -= memory_of_flat_key(key, *std::as_const(records_).find(child_ref{key, {}}));
     records_.erase(child_ref{key, {}});

@@ -29,7 +29,8 @@ public:
     [[nodiscard]] const flat_tables& tables() const { return tables_; }
     // `content` must be encoded with these tables. `state_bytes` is what the key took as a tree.
     void add(std::string_view key, byte_view content, std::uint64_t state_bytes);
-    // The key must be here. The tables go with the last one.
+    // For these two the key must be here. The tables go with the last one.
+    void replace(std::string_view key, flat_record fresh);
     void erase(std::string_view key);
 
     // Without the tables.

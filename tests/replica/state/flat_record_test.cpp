@@ -85,6 +85,48 @@ std::vector<bytes> image_of(const keyspace& state) {
 
 const flat_keys& flat_part(const keyspace& of) { return of.cold()->flat(); }
 
+// Views of a tree and of a flat record give the same, also for the maps below them. `path` is that of the map.
+void compare_views(const keyspace& trees, const keyspace& flat,
+                   std::vector<std::string_view> path) {
+    const map_view wanted = trees.find_map(path);
+    const map_view got = flat.find_map(path);
+    BOOST_REQUIRE(static_cast<bool>(got) == static_cast<bool>(wanted) &&
+                  got.is_empty() == wanted.is_empty());
+    std::size_t fields = 0;
+    got.for_each([&](const field_view&) { ++fields; });
+    std::optional<unreadable_object> ignored;
+    const stored_fields wanted_fields(wanted, path, nullptr, ignored);
+    const stored_fields got_fields(got, path, nullptr, ignored);
+    wanted.for_each([&](const field_view& one) {
+        --fields;
+        const field_view other = got.find(one.name());
+        BOOST_REQUIRE(other && other.type() == one.type() && other.writes() == one.writes() &&
+                      other.written_at() == one.written_at() &&
+                      other.entry().value == one.entry().value);
+        auto content = [&](const stored_fields& in) {
+            value made;
+            const value* there = in.value_of(one.name(), {}, made);
+            return there == nullptr ? value::absent() : *there;
+        };
+        BOOST_REQUIRE(content(got_fields) == content(wanted_fields));
+        std::vector<std::string_view> below = path;
+        below.push_back(one.name());
+        if (one.type().kind == type_kind::map) compare_views(trees, flat, below);
+        const auto wanted_list = wanted_fields.list(one.name());
+        const auto got_list = got_fields.list(one.name());
+        BOOST_REQUIRE_EQUAL(got_list.size(), wanted_list.size());
+        below.emplace_back();
+        for (std::size_t at = 0; at < got_list.size(); ++at) {
+            below.back() = wanted_list[at].name();
+            BOOST_REQUIRE(got_list[at].name() == below.back() &&
+                          got_list[at].item() == wanted_list[at].item() &&
+                          got_list[at].names() == wanted_list[at].names());
+            if (!below.back().empty()) compare_views(trees, flat, below);
+        }
+    });
+    BOOST_REQUIRE(fields == 0 && !got.find("f") && !got.find("z"));
+}
+
 struct two_members {
     sim::simulation world{{}};
     sim::host& a = world.add({.name = "a"});
@@ -151,6 +193,7 @@ BOOST_AUTO_TEST_CASE(seeded_records_of_all_types_come_back_the_same) {
         BOOST_REQUIRE_EQUAL(back.state_bytes(), tree.state_bytes());
 
         const flat_keys& records = flat_part(state);
+        for (const auto& one : records.records()) compare_views(tree, state, {one.key.name()});
         BOOST_REQUIRE_GT(records.records().size(), records_at_once * 9 / 10);
         flat += records.records().size();
         for (std::size_t number = 0; number < records.tables().shapes(); ++number) {

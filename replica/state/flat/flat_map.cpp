@@ -1,0 +1,115 @@
+#include "replica/state/flat/flat_map.hpp"
+
+#include "replica/state/flat/flat_dots.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+byte_view behind_varints(byte_view in, int count) {
+    std::size_t at = 0;
+    while (count > 0) count -= in[at++] < std::byte{0x80} ? 1 : 0;
+    return in.subspan(at);
+}
+
+byte_view behind_dot(byte_view in) {
+    return behind_varints(in, (in[0] & std::byte{1}) == std::byte{0} ? 1 : 4);
+}
+
+} // namespace
+
+flat_map::flat_map(byte_view record, const flat_tables& tables)
+    : tables_(&tables), record_(record) {
+    const byte_view mark = behind_varints(record, 2).subspan(sizeof(hlc));
+    *this = map_in(mark[0] == std::byte{0} ? mark.subspan(1) : behind_dot(mark.subspan(1)));
+}
+
+flat_map flat_map::map_in(byte_view cell) const {
+    flat_map out = *this;
+    out.shape_ = tables_->shape(flat_table::number_at(cell.data()));
+    out.cells_ = {cell.data(), out.shape_->size()};
+    return out;
+}
+
+[[gnu::flatten]] std::span<const flat_field> flat_map::fields_from(std::string_view name) const {
+    return {std::ranges::partition_point(
+                *shape_,
+                [name](const flat_field& one) { return compare_names(one.key.name(), name) < 0; }),
+            shape_->end()};
+}
+
+const flat_field* flat_map::find(const child_ref& name) const {
+    for (const flat_field& one : fields_from(name.name)) {
+        if (!same_name(one.key.name(), name.name)) break;
+        if (one.key.type() == name.type) return &one;
+    }
+    return nullptr;
+}
+
+std::optional<flat_cell> flat_map::locate(std::span<const std::string_view> path, type_id type,
+                                          short_vector<byte_view, 4>* moving) const {
+    auto enter = [moving](const flat_table& table, std::size_t index) {
+        if (moving != nullptr) moving->push_back(table.ends_from(index));
+        return table.cell(index);
+    };
+    std::optional<flat_cell> out;
+    for (std::size_t depth = 0; depth < path.size(); ++depth) {
+        type_id here = depth + 1 == path.size() ? type : container_of(path[depth + 1]);
+        if (here.kind == type_kind::list_objects) here = {type_kind::list};
+        if (!out || out->form == cell_form::map) {
+            const flat_map in = out ? map_in(out->content) : *this;
+            const flat_field* field = in.find({path[depth], here});
+            if (field == nullptr) return std::nullopt;
+            out = flat_cell{field->form, enter(in.cells_, in.index_of(*field))};
+            continue;
+        }
+        if (out->form != cell_form::list) return std::nullopt;
+        const flat_table elements = elements_in(out->content);
+        const item_id item{author_of(dot_in(out->content).at.replica),
+                           item_in_object_name(path[depth]).clock};
+        if (item.clock >= elements.size() ||
+            path[depth] != object_name(static_cast<std::uint8_t>(here.kind), item))
+            return std::nullopt;
+        out = object_in(enter(elements, item.clock), here);
+        if (!out) break;
+    }
+    return out;
+}
+
+// The encoder has checked the texts, and to check JSON again would take as long as to parse it.
+value flat_map::value_in(byte_view write) {
+    const byte_view content = behind_dot(write);
+    const auto kind = static_cast<value_kind>(content[0]);
+    if (kind == value_kind::text) return as_text(behind_varints(content.subspan(1), 1));
+    if (kind == value_kind::json) {
+        const value lent = value::lent(kind, behind_varints(content.subspan(1), 1));
+        return {lent};
+    }
+    byte_reader in(content);
+    return decode_value(in);
+}
+
+stamped_dot flat_map::base() const {
+    byte_reader in(record_);
+    return read_flat_base(in, *tables_);
+}
+
+stamped_dot flat_map::dot_in(byte_view cell) const {
+    byte_reader in(cell);
+    return read_flat_dot(in, base(), *tables_);
+}
+
+flat_table flat_map::elements_in(byte_view list) {
+    const std::byte* head = behind_dot(list).data();
+    return {head, flat_table::number_at(head)};
+}
+
+std::optional<flat_cell> flat_map::object_in(byte_view element, type_id type) {
+    byte_reader in(element);
+    const cell_form form{in.u8()};
+    if (form == cell_form{} || decode_type(in) != type) return std::nullopt;
+    return flat_cell{form, element.subspan(in.position())};
+}
+
+} // namespace weft

@@ -1,0 +1,91 @@
+#pragma once
+#include "base/short_vector.hpp"
+#include "replica/state/flat/flat_tables.hpp"
+#include "replica/types/replica_identity.hpp"
+
+#include <span>
+
+// Reads a flat record in place. Unlike decode_flat it trusts the bytes: this process has encoded them.
+namespace weft {
+
+// The cells of a map or list in a flat record.
+class flat_table {
+public:
+    flat_table() = default;
+    // `head` points to the table's first byte.
+    flat_table(const std::byte* head, std::size_t cells) : ends_(head + 2), size_(cells) {}
+
+    // The 16 bits at that place, as a table has its head and its ends.
+    [[nodiscard]] static std::size_t number_at(const std::byte* at) {
+        return std::to_integer<std::size_t>(at[0]) + (std::to_integer<std::size_t>(at[1]) << 8U);
+    }
+    // The number of cells.
+    [[nodiscard]] std::size_t size() const { return size_; }
+    // The bytes of a cell.
+    [[nodiscard]] byte_view cell(std::size_t index) const {
+        const std::size_t begin = index == 0 ? 0 : number_at(ends_ + (2 * index) - 2);
+        return {ends_ + (2 * size_) + begin, number_at(ends_ + (2 * index)) - begin};
+    }
+    // The ends that move if that cell changes its size.
+    [[nodiscard]] byte_view ends_from(std::size_t index) const {
+        return {ends_ + (2 * index), 2 * (size_ - index)};
+    }
+
+private:
+    const std::byte* ends_ = nullptr;
+    std::size_t size_ = 0;
+};
+
+// An object somewhere in a flat record.
+struct flat_cell {
+    cell_form form;
+    byte_view content;
+};
+
+// A map in a flat record. It borrows the record and its tables.
+class flat_map {
+public:
+    flat_map() = default;
+    // The map of the whole record.
+    flat_map(byte_view record, const flat_tables& tables);
+
+    explicit operator bool() const { return shape_ != nullptr; }
+    // In the order of their names. The functions below take one of these.
+    [[nodiscard]] std::span<const flat_field> fields() const { return *shape_; }
+    // Those from that name on.
+    [[nodiscard]] std::span<const flat_field> fields_from(std::string_view name) const;
+    // Null if the map has no such field.
+    [[nodiscard]] const flat_field* find(const child_ref& name) const;
+    // The bytes of a field.
+    [[nodiscard]] byte_view cell(const flat_field& of) const { return cells_.cell(index_of(of)); }
+    // The object at `path` below this map. `moving` gets the ends that depend on its size.
+    [[nodiscard]] std::optional<flat_cell> locate(std::span<const std::string_view> path,
+                                                  type_id type,
+                                                  short_vector<byte_view, 4>* moving) const;
+
+    // These four read a cell of that form, anywhere in this record.
+    [[nodiscard]] flat_map map_in(byte_view cell) const;
+    [[nodiscard]] static value value_in(byte_view write);
+    // The write, or the last insertion of a list.
+    [[nodiscard]] stamped_dot dot_in(byte_view cell) const;
+    [[nodiscard]] static flat_table elements_in(byte_view list);
+    // The object of a list's element; nothing if that is a value, or an object of another type.
+    [[nodiscard]] static std::optional<flat_cell> object_in(byte_view element, type_id type);
+
+    // What the dots of the record count from.
+    [[nodiscard]] stamped_dot base() const;
+    // A tree with only that field, and with the objects of a list.
+    [[nodiscard]] map_store decode(const flat_field& only) const;
+
+private:
+    [[nodiscard]] std::size_t index_of(const flat_field& one) const {
+        return static_cast<std::size_t>(&one - shape_->data());
+    }
+
+    const flat_tables* tables_ = nullptr;
+    byte_view record_;
+    const flat_shape* shape_ = nullptr;
+    flat_table cells_;
+};
+
+} // namespace weft

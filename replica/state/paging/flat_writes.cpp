@@ -1,0 +1,139 @@
+// How a write replaces a cell of a flat record. It merges nothing: whatever is not a plain overwrite is left to
+// the tree.
+#include "replica/state/flat/flat_dots.hpp"
+#include "replica/state/flat/limits.hpp"
+#include "replica/state/paging/cold_keys.hpp"
+#include "replica/state/undo_log.hpp"
+
+#include <array>
+
+namespace weft {
+namespace {
+
+constexpr type_id creations_type{type_kind::remove_wins_map};
+
+path_hash hash_of_path(std::span<const std::string_view> path, type_id type) {
+    path_hash out;
+    for (std::size_t depth = 0; depth < path.size(); ++depth)
+        out =
+            out.child(path[depth], depth + 1 == path.size() ? type : container_of(path[depth + 1]));
+    return out;
+}
+
+// The next version of one record.
+class record_edit {
+public:
+    record_edit(flat_record old, flat_tables& tables)
+        : record(std::move(old)), numbers(tables), tables_(&tables) {}
+
+    // Both give false if the tree has to apply the operation.
+    [[nodiscard]] bool write(const operation& op, const value& argument, const operation_seen& seen,
+                             hlc stamp) {
+        const flat_map top(record.content(), *tables_);
+        short_vector<byte_view, 4> moving;
+        const auto cell = top.locate(op.path.subspan(1), op.type, &moving);
+        if (!cell || cell->form != cell_form::write) return false;
+        old_dot_ = top.dot_in(cell->content);
+        if (!seen.covers(old_dot_.at)) return false;
+        old_value_ = flat_map::value_in(cell->content);
+
+        const path_hash here = hash_of_path(op.path, op.type);
+        growth.add({digest_of_write(here, seen.at, stamp, argument), argument.allocated_bytes()});
+        growth.subtract({digest_of_write(here, old_dot_.at, old_dot_.stamp, old_value_),
+                         old_value_.allocated_bytes()});
+        byte_writer fresh;
+        fresh.reserve(argument.content_bytes() + 48);
+        write_flat_dot(fresh, {seen.at, stamp}, top.base(), numbers);
+        encode(fresh, argument);
+        return replace(cell->content, moving, fresh.view());
+    }
+
+    // A document's creations learn of each writer.
+    [[nodiscard]] bool note_writer(std::string_view key, const operation_seen& seen) {
+        const flat_map top(record.content(), *tables_);
+        short_vector<byte_view, 4> moving;
+        const auto cell = top.locate({&creations_field, 1}, creations_type, &moving);
+        if (!cell) return false;
+        byte_reader in(cell->content);
+        creation_store made = creation_store::decode_from(in);
+        const creation_store::standing write = made.of_write(seen.at.replica, any_seen(seen));
+        if (write != creation_store::standing::first)
+            return write == creation_store::standing::known;
+
+        old_creations_ = made;
+        const object document =
+            packed_key{.key = key, .parts = record.content(), .tables = tables_}.decode_fields({});
+        made.add(writer_of(document.as<map_store>(), seen.at), any_seen(seen));
+        const path_hash here = hash_of_path(std::array{key, creations_field}, creations_type);
+        growth.add(weigh(here, made));
+        growth.subtract(weigh(here, *old_creations_));
+        byte_writer fresh;
+        made.encode_to(fresh);
+        return replace(cell->content, moving, fresh.view());
+    }
+
+    // These are the steps that the tree would have noted. So a rollback thaws the key.
+    void add_steps(undo_log& undo, const operation& op) {
+        if (old_creations_) {
+            undo.add(std::array{op.path[0], creations_field}, creations_type);
+            undo.steps.back().before = object(std::move(*old_creations_));
+        }
+        undo.add(op);
+        undo.steps.back().before =
+            register_store<value>{old_dot_.at, {old_dot_.stamp, std::move(old_value_)}};
+    }
+
+    flat_record record;
+    flat_tables::numbering numbers; // of `record`
+    object_weight growth;           // it wraps around
+
+private:
+    bool replace(byte_view cell, const short_vector<byte_view, 4>& moving, byte_view fresh) {
+        if (record.content().size() - cell.size() + fresh.size() > limits::flat_record_bytes_max)
+            return false;
+        record = record.with_cell(cell, moving, fresh,
+                                  record.state_bytes() + growth.state_bytes -
+                                      std::exchange(counted_bytes_, growth.state_bytes));
+        return true;
+    }
+
+    const flat_tables* tables_;
+    std::uint64_t counted_bytes_ = 0; // of `growth`, in `record`
+    stamped_dot old_dot_;
+    value old_value_;
+    std::optional<creation_store> old_creations_;
+};
+
+} // namespace
+
+bool cold_keys::overwrite(keyspace& of, const operation& op, const value& argument,
+                          const operation_seen& seen, hlc stamp, undo_log* undo) {
+    const std::string_view key = op.path[0];
+    if (op.what != action::write || op.path.size() == 1 || op.moment != 0 ||
+        argument.content_bytes() > limits::flat_record_bytes_max || key == sweep_.last_written)
+        return false;
+    const flat_record* old = flat_.records().find(child_ref{key, {}});
+    if (old == nullptr) return false;
+    record_edit edit(*old, flat_.tables());
+    if ((op.in_document && !edit.note_writer(key, seen)) ||
+        !edit.write(op, argument, seen, stamp) || !edit.numbers.commit())
+        return false;
+
+    count_operation();
+    end_growth(of);
+    if (packs_keys())
+        written_.find_or_insert(child_ref{key, {}}, [] { return usage(); }).is_recent = true;
+    if (const auto pinned = pins_.keys.find(key); pinned != pins_.keys.end())
+        pins_.keys.erase(pinned);
+    for (field_index& one : of.indexes_) {
+        if (!same_name(one.field(), op.path[1])) continue;
+        one.replace(key, map_view(flat_map(old->content(), flat_.tables())),
+                    map_view(flat_map(edit.record.content(), flat_.tables())));
+    }
+    if (undo != nullptr) edit.add_steps(*undo, op);
+    for (object_weight* sum : {&of.weight_, &weight_, &flat_weight_}) sum->add(edit.growth);
+    flat_.replace(key, std::move(edit.record));
+    return true;
+}
+
+} // namespace weft
