@@ -180,9 +180,9 @@ void stream_acceptor::give(std::unique_ptr<byte_stream> over, std::string peer,
 // may speak plain frames, and wait for ours.
 void stream_acceptor::refuse_silent(byte_stream& raw) const {
     if (url_scheme(url_).ends_with("ws")) return;
-    static constexpr std::array<unsigned char, 7> protocol_version = {21, 3, 3, 0, 2, 2, 70};
+    static constexpr std::array<unsigned char, 7> version_alert = {21, 3, 3, 0, 2, 2, 70};
     error_code ignored;
-    (void)raw.write({net::buffer(protocol_version)}, ignored);
+    (void)raw.write({net::buffer(version_alert)}, ignored);
 }
 
 // Upgrades an accepted connection. One that says nothing costs only its socket. Only a few connections agree

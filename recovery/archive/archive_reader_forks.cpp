@@ -11,7 +11,7 @@
 namespace weft {
 namespace {
 
-constexpr std::string_view fork_remedy =
+constexpr std::string_view archived_fork_remedy =
     ". A restore reads only one. Let the members settle the fork ('weft status' says how), or "
     "restore a backup by its name, or a time before the fork";
 
@@ -341,7 +341,7 @@ result<void> archive_reader::check_one_branch(std::span<const time_mark> marks,
                         member_of(too_new->origin).value_or("") + "': its change " +
                         to_string(dot{too_new->origin, too_new->counter}) +
                         " is newer than backup '" + base->name + "', which has another one there" +
-                        std::string(fork_remedy));
+                        std::string(archived_fork_remedy));
     }
     if (!*other) return {};
     dot at{(*other)->origin, (*other)->counter};
@@ -356,7 +356,7 @@ result<void> archive_reader::check_one_branch(std::span<const time_mark> marks,
                                       member_of(at.replica).value_or("") + "': at " +
                                       to_string(at) + " one has the hash " + hex((*other)->last) +
                                       ", and the other " + hex(archived) +
-                                      std::string(fork_remedy));
+                                      std::string(archived_fork_remedy));
 }
 
 } // namespace weft
