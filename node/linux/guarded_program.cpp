@@ -11,7 +11,6 @@
 #include <cstring>
 #include <dirent.h>
 #include <fstream>
-#include <iterator>
 #include <map>
 #include <poll.h>
 #include <sys/prctl.h>
@@ -60,7 +59,9 @@ std::vector<pid_t> descendants() {
         auto id = static_cast<pid_t>(std::strtol(one->d_name, nullptr, 10));
         if (id <= 0) continue;
         std::ifstream file("/proc/" + std::to_string(id) + "/stat");
-        std::string text((std::istreambuf_iterator<char>(file)), {});
+        std::string text;
+        std::getline(file, text,
+                     '\0'); // the process may end meanwhile; an iterator would throw then
         std::size_t name_end = text.rfind(')'); // a program's name may hold anything
         if (name_end == std::string::npos || name_end + 4 >= text.size()) continue;
         bool is_over = text[name_end + 2] == 'Z';
