@@ -1,3 +1,4 @@
+#include "tests/seed_range.hpp"
 #include "tests/sim/distant_voters.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -16,7 +17,7 @@
 namespace weft::sim {
 namespace {
 
-constexpr unsigned seat_worlds = 1'000;
+const tests::seed_range seat_worlds(1'000);
 
 // A job at each member, which ends as soon as it is asked to.
 struct working_voters : distant_voters {
@@ -230,7 +231,8 @@ BOOST_AUTO_TEST_CASE(an_area_that_was_idle_holds_no_confirmation_up) {
 }
 
 BOOST_DATA_TEST_CASE(no_seat_is_confirmed_twice,
-                     boost::unit_test::data::xrange(1U, 1U + seat_worlds), seed) {
+                     boost::unit_test::data::xrange(1 + seat_worlds.first, 1 + seat_worlds.end),
+                     seed) {
     box_office s(seed);
     for (int faults = 0; faults < 3; ++faults) s.suffer_a_fault();
     s.sell_for(1'000);

@@ -1,5 +1,6 @@
 // Random edits of one tree by members that are often apart.
 #include "tests/replica/trees/tree_mirror.hpp"
+#include "tests/seed_range.hpp"
 #include "tests/sim/story.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -12,7 +13,7 @@
 namespace weft::tree_tests {
 namespace {
 
-constexpr std::uint64_t tree_seeds = 2'000;
+const tests::seed_range tree_seeds(2'000);
 constexpr std::uint64_t seeds_per_world = 50;
 
 // What the seeds have met, so that the test knows that they have.
@@ -207,7 +208,7 @@ BOOST_AUTO_TEST_SUITE(tree_model)
 
 BOOST_AUTO_TEST_CASE(members_with_wrong_clocks_transfers_and_rollbacks_show_one_tree) {
     tree_tally tally;
-    for (std::uint64_t seed = 0; seed < tree_seeds;) {
+    for (std::uint64_t seed = tree_seeds.first; seed < tree_seeds.end;) {
         sim::story world;
         sim::open_forgetful(world, "a", {"b", "c"});
         sim::open_forgetful(world, "b", {"a", "c"}).set_skew_ms(-900'000);
@@ -225,12 +226,12 @@ BOOST_AUTO_TEST_CASE(members_with_wrong_clocks_transfers_and_rollbacks_show_one_
                                      << tally.rollbacks << " rollbacks, " << tally.transfers
                                      << " transfers, " << tally.changes << " changes");
     BOOST_TEST(std::min({tally.yielded, tally.orphans, tally.rollbacks, tally.changes}) >
-               tree_seeds);
-    BOOST_TEST(tally.transfers > tree_seeds / 8);
+               tree_seeds.size);
+    BOOST_TEST(tally.transfers > tree_seeds.size / 8);
 }
 
 BOOST_AUTO_TEST_CASE(one_person_walks_through_exactly_the_earlier_trees) {
-    for (std::uint64_t seed = 0; seed < tree_seeds;) {
+    for (std::uint64_t seed = tree_seeds.first; seed < tree_seeds.end;) {
         sim::story world;
         sim::host& alone = world.open("a", {});
         for (const std::uint64_t end = seed + seeds_per_world; seed < end;

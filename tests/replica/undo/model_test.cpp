@@ -1,6 +1,7 @@
 // Random steps over all types that can be undone. The model is the list of the states that they have left.
 #include "include/weft/weft.hpp"
 #include "json/exported_object.hpp"
+#include "tests/seed_range.hpp"
 #include "tests/sim/device_story.hpp"
 
 #include <boost/algorithm/string/erase.hpp>
@@ -37,7 +38,7 @@ struct order {
 
 namespace {
 
-constexpr std::uint64_t seeds_in_all = 2'000;
+const tests::seed_range undo_seeds(2'000);
 constexpr std::int64_t far_ms = 4'000'000'000'000;
 
 // Each write of the second writer has a character of its own.
@@ -310,7 +311,7 @@ std::size_t walk_beside_a_writer(sim::device_story& world, std::uint64_t seed) {
 BOOST_AUTO_TEST_SUITE(undo_model)
 
 BOOST_AUTO_TEST_CASE(an_offline_device_walks_through_exactly_the_earlier_states) {
-    for (std::uint64_t seed = 0; seed < seeds_in_all;) {
+    for (std::uint64_t seed = undo_seeds.first; seed < undo_seeds.end;) {
         sim::device_story world;
         sim::host& tablet = world.open_device("tablet", {.write = {"site"}});
         sim::device_story::add_in(world.hub, "site");
@@ -330,7 +331,7 @@ BOOST_AUTO_TEST_CASE(an_offline_device_walks_through_exactly_the_earlier_states)
 
 BOOST_AUTO_TEST_CASE(no_later_value_of_a_second_writer_is_lost) {
     std::size_t kept = 0;
-    for (std::uint64_t seed = 0; seed < seeds_in_all;) {
+    for (std::uint64_t seed = undo_seeds.first; seed < undo_seeds.end;) {
         sim::device_story world;
         for (const std::uint64_t end = seed + 100; seed < end; ++seed) {
             BOOST_TEST_INFO_SCOPE("seed " << seed);
@@ -339,7 +340,7 @@ BOOST_AUTO_TEST_CASE(no_later_value_of_a_second_writer_is_lost) {
         world.expect_equal();
         world.hub->read([](const keyspace& state) { state.check_invariants(); }).value();
     }
-    BOOST_TEST(kept > seeds_in_all / 4);
+    BOOST_TEST(kept > undo_seeds.size / 4);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
