@@ -47,6 +47,10 @@ endif
 if get_option('b_sanitize') != 'none' # reports name functions and lines; more takes a fifth of the compilation
   add_project_arguments('-g1', language: 'cpp')
 endif
+# Only the fuzzers look for a use after return. The code for it would take a tenth of the compilation.
+if get_option('b_sanitize').contains('address') and compiler.get_id() == 'clang' and not get_option('fuzzers')
+  add_project_arguments('-fsanitize-address-use-after-return=never', language: 'cpp')
+endif
 if get_option('b_sanitize').contains('undefined')
   # The compilation takes a third less without these three: a null pointer ends the process anyway, the address
   # sanitizer knows the size of objects better, and a wrong type behind a pointer is what the compiler refuses here.

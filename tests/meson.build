@@ -122,7 +122,7 @@ localedef = find_program('localedef', required: false)
 if localedef.found() and import('fs').exists('/usr/share/i18n/locales/de_DE')
   german = custom_target('de_DE', output: 'de_DE', command: [localedef, '-i', 'de_DE', '-f', 'ISO-8859-1', '@OUTPUT@'])
   weft_with_comma = executable('weft_with_comma', 'node/decimal_comma.cpp',
-    objects: [optimized_first, weft_exe.extract_all_objects(recursive: false)], link_with: node_parts,
+    objects: [before_program, weft_exe.extract_all_objects(recursive: false)], link_with: node_parts,
     cpp_args: '-DWEFT_LOCALES="@0@"'.format(meson.current_build_dir()), link_args: quick_start,
     dependencies: [weft_server, with_mimalloc ? allocator : [], libedit], override_options: without_work)
   foreach part : ['import', 'values', 'redis_answers']

@@ -29,13 +29,13 @@ def needs(name, *trial):
 
 
 def eventually(claim, check):
-    """Polls until `check` gives something true, and gives that."""
-    end = time.monotonic() + PATIENCE_S
-    while time.monotonic() < end:
+    """Polls until `check` gives something true, and gives that. Most checks start a command, so the pauses grow."""
+    begun = time.monotonic()
+    while (waited_s := time.monotonic() - begun) < PATIENCE_S:
         found = check()
         if found:
             return found
-        time.sleep(0.02)
+        time.sleep(min(0.02 + waited_s / 4, 0.3))
     raise AssertionError(f"not within {PATIENCE_S} s: {claim}")
 
 
