@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-// The dots of a flat record, which count from its *base*: flat_record.hpp has the bytes. Malformed bytes are an
-// error of the reader.
+// The dots of a flat record, which count from its *base*: flat_record.hpp has the bytes. Malformed bytes are
+// an error of the reader.
 namespace weft {
 
 [[nodiscard]] inline replica_id read_flat_origin(byte_reader& in, const flat_tables& tables) {

@@ -15,8 +15,8 @@
 // string of bytes in memory (flat/flat_record.hpp), or it lies *packed* in the blocks of a table. Only a
 // state with a budget has blocks.
 //
-//   write    first *thaws* its key, which moves the whole key to the tree. Its packed form is then stale. Only
-//            a plain overwrite leaves a flat key flat
+//   write    first *thaws* its key, which moves the whole key to the tree. Its packed form is then stale.
+//            Only a plain overwrite leaves a flat key flat
 //   read     of a cold key decodes it into a keyspace of its own. That is *pinned* for the reader, and cached
 //            if the key is packed. A map_view reads a flat key in place
 //   walk     takes *windows*: stretches of the tree, or a few decoded keys

@@ -1,5 +1,5 @@
-// How a write replaces a cell of a flat record. It merges nothing: whatever is not a plain overwrite is left to
-// the tree.
+// How a write replaces a cell of a flat record. It merges nothing: whatever is not a plain overwrite is left
+// to the tree.
 #include "replica/state/flat/flat_dots.hpp"
 #include "replica/state/flat/limits.hpp"
 #include "replica/state/paging/cold_keys.hpp"

@@ -85,7 +85,7 @@ std::vector<bytes> image_of(const keyspace& state) {
 
 const flat_keys& flat_part(const keyspace& of) { return of.cold()->flat(); }
 
-// Views of a tree and of a flat record give the same, also for the maps below them. `path` is that of the map.
+// Views of the map at `path` give the same for a tree and a flat record, also for the maps below it.
 void compare_views(const keyspace& trees, const keyspace& flat,
                    std::vector<std::string_view> path) {
     const map_view wanted = trees.find_map(path);
