@@ -10,7 +10,7 @@ import sys
 import tempfile
 import unittest
 
-from sanitizer_turns import ASAN, TURNS, WITHOUT_ASAN, introspect
+from sanitizer_turns import ASAN, PARTLY_UNDER_ASAN, TURNS, WITHOUT_ASAN, introspect, others
 
 BUILD = sys.argv.pop(1)
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -22,7 +22,8 @@ def ci(number, *words, failing=""):
     """`./dev ci` with that number in tests/turn. Each step only prints its command, and takes an hour."""
     script = f"""source "$1"; cd "$2"; mkdir tests; echo {number} >tests/turn; unset WEFT_SKIP_MISSING
                  cmd_setup() {{ :; }}; build_ahead() {{ :; }}; tests/docs/site_test.py() {{ dev site_test; }}
-                 dev() {{ echo "ran $*"; SECONDS=$((SECONDS + 3600)); [[ $* != "{failing}" ]]; }}
+                 dev() {{ echo "ran $*"; echo "$* before ${{WEFT_TURN:-}}."
+                     SECONDS=$((SECONDS + 3600)); [[ $* != "{failing}" ]]; }}
                  cmd_ci "${{@:3}}" """
     with tempfile.TemporaryDirectory() as place:
         done = subprocess.run(["bash", "-c", script, "dev", ROOT / "dev", place, *words], capture_output=True,
@@ -59,6 +60,20 @@ class Turns(unittest.TestCase):
             tests += ["python", "python_example", "tutorial", "transcript"]
         self.assertCountEqual(tests, placed, "see tests/sanitizer_turns.py")
         self.assertLessEqual(set(TURNS["tsan"].split()), set(tests))
+
+    def test_the_plain_run_leaves_out_only_what_the_turn_of_that_run_has_whole(self):
+        tests = introspect(BUILD, "tests")
+        for number in range(TURN_COUNT):
+            done = ci(number)
+            turn = re.search(r"^test before (.*)\.$", done.stdout, re.M)[1]
+            left_out = {test["name"] for test in tests} - set(others(BUILD, turn))
+            self.assertEqual(bool(left_out), f"asan {turn}" in done.steps)
+            self.assertLessEqual(left_out, set(ASAN.get(turn, "").split()))
+        self.assertIn("\ntest before .\n", ci(0, "all").stdout)
+        for test in tests:
+            scripts = [pathlib.Path(word) for word in test["cmd"] if word.endswith("_test.py")]
+            if any("san_init" in one.read_text() for one in scripts) and test["name"] not in WITHOUT_ASAN:
+                self.assertIn(test["name"], PARTLY_UNDER_ASAN.split())
 
     def test_each_fuzz_target_has_one_turn(self):
         halves = [step.split()[1] for step in ci(0, "--only", "all").steps if step.startswith("fuzz ")]

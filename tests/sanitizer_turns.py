@@ -2,6 +2,7 @@
 """Says which of Meson's tests each turn of CI runs under a sanitizer, and what it must build for them.
 
 usage: tests/sanitizer_turns.py tests TURN
+       tests/sanitizer_turns.py others BUILD_FOLDER TURN    the tests that the turn does not run whole
        tests/sanitizer_turns.py targets BUILD_FOLDER TEST..."""
 import json
 import pathlib
@@ -34,6 +35,9 @@ WITHOUT_ASAN = {
     "ci_turns": "runs nothing of weft",
     "promise": "runs nothing of weft",
 }
+# These leave a check out under ASan, mostly one of memory. So their turn does not replace their plain run.
+PARTLY_UNDER_ASAN = """node_attachments node_bounds node_editors node_exhaustion node_large_store node_machines python
+    recovery"""
 TURNS = {
     **ASAN,
     "tsan": """base transport recovery server guest replica replica_api replica_areas replica_runtime node node_identity
@@ -43,6 +47,11 @@ TURNS = {
 
 def introspect(build, what):
     return json.loads(pathlib.Path(build, f"meson-info/intro-{what}.json").read_text())
+
+
+def others(build, turn):
+    whole = set(ASAN.get(turn, "").split()) - set(PARTLY_UNDER_ASAN.split())
+    return [test["name"] for test in introspect(build, "tests") if test["name"] not in whole]
 
 
 def targets(build, names):
@@ -57,6 +66,8 @@ if __name__ == "__main__":
     match sys.argv[1:]:
         case ["tests", turn] if turn in TURNS:
             print(*TURNS[turn].split())
+        case ["others", folder, turn]:
+            print(*others(folder, turn))
         case ["targets", folder, *tests]:
             print(*targets(folder, tests))
         case _:
