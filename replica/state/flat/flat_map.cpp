@@ -84,7 +84,7 @@ value flat_map::value_in(byte_view write) {
     if (kind == value_kind::text) return as_text(behind_varints(content.subspan(1), 1));
     if (kind == value_kind::json) {
         const value lent = value::lent(kind, behind_varints(content.subspan(1), 1));
-        return {lent};
+        return value(lent); // a copy owns its content
     }
     byte_reader in(content);
     return decode_value(in);
@@ -107,9 +107,9 @@ flat_table flat_map::elements_in(byte_view list) {
 
 std::optional<flat_cell> flat_map::object_in(byte_view element, type_id type) {
     byte_reader in(element);
-    const cell_form form{in.u8()};
-    if (form == cell_form{} || decode_type(in) != type) return std::nullopt;
-    return flat_cell{form, element.subspan(in.position())};
+    const std::uint8_t form = in.u8();
+    if (form == 0 || decode_type(in) != type) return std::nullopt;
+    return flat_cell{cell_form{form}, element.subspan(in.position())};
 }
 
 } // namespace weft

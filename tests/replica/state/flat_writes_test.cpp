@@ -1,6 +1,7 @@
 // A write in place must leave a flat record as the same write leaves a tree.
 #include "bench/support/orders.hpp"
 #include "include/weft/weft.hpp"
+#include "replica/state/change_codec.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/undo_log.hpp"
 #include "simulator/simulation.hpp"
