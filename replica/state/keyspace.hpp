@@ -113,8 +113,9 @@ public:
     // remove marks, or a register that holds only kept removes.
     [[nodiscard]] const object* find_record(std::span<const std::string_view> path,
                                             type_id type) const;
-    // As `find` and `find_record`, for a map. They decode no flat record.
+    // As `find`, for a map. It decodes no flat record.
     [[nodiscard]] map_view find_map(std::span<const std::string_view> path) const;
+    // The same for `find_record`.
     [[nodiscard]] map_view find_map_record(std::span<const std::string_view> path) const;
     // The map of that key, if the key is flat.
     [[nodiscard]] flat_map flat_map_of(std::string_view key) const;

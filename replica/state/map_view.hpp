@@ -17,7 +17,7 @@ public:
     explicit operator bool() const { return in_ != nullptr; }
     bool operator==(const field_view&) const = default;
 
-    // The two halves of its identity.
+    // `name` and `type` are the two halves of its identity.
     [[nodiscard]] std::string_view name() const { return key().name(); }
     [[nodiscard]] type_id type() const { return key().type(); }
     // As object::live.

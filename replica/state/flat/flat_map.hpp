@@ -63,11 +63,13 @@ public:
                                                   type_id type,
                                                   short_vector<byte_view, 4>* moving) const;
 
-    // These four read a cell of that form, anywhere in this record.
+    // The map in a cell, anywhere in this record.
     [[nodiscard]] flat_map map_in(byte_view cell) const;
+    // A copy of the value in the cell of a write.
     [[nodiscard]] static value value_in(byte_view write);
     // The write, or the last insertion of a list.
     [[nodiscard]] stamped_dot dot_in(byte_view cell) const;
+    // The elements in the cell of a list.
     [[nodiscard]] static flat_table elements_in(byte_view list);
     // The object of a list's element; nothing if that is a value, or an object of another type.
     [[nodiscard]] static std::optional<flat_cell> object_in(byte_view element, type_id type);

@@ -39,11 +39,14 @@ public:
     [[nodiscard]] const flat_shape* shape(std::size_t number) const {
         return all_ && number < all_->shapes.size() ? &all_->shapes[number] : nullptr;
     }
+    // Nothing if no origin has that number.
     [[nodiscard]] std::optional<replica_id> origin(std::uint64_t number) const {
         if (!all_ || number >= all_->origins.size()) return std::nullopt;
         return all_->origins[number];
     }
+    // How many shapes there are.
     [[nodiscard]] std::size_t shapes() const { return all_ ? all_->shapes.size() : 0; }
+    // An estimate for both tables.
     [[nodiscard]] std::uint64_t memory_bytes() const;
 
     // Gives numbers to the shapes and origins of one record. The new ones enter the tables together, or not
@@ -51,7 +54,9 @@ public:
     class numbering {
     public:
         explicit numbering(flat_tables& of) : of_(&of) {}
+        // The number that it has, or gets with `commit`.
         [[nodiscard]] std::size_t number_of(flat_shape shape);
+        // The same for an origin.
         [[nodiscard]] std::size_t number_of(replica_id origin);
         // False, with nothing added, if the table of shapes would exceed its limits.
         [[nodiscard]] bool commit();
