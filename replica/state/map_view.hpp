@@ -1,4 +1,5 @@
 #pragma once
+#include "base/check.hpp"
 #include "replica/state/field_value.hpp"
 #include "replica/state/flat/flat_map.hpp"
 
@@ -52,7 +53,9 @@ private:
     field_view(const map_view& in, const flat_field& field) : in_(&in), field_(&field) {}
 
     [[nodiscard]] const child_key& key() const {
-        return entry_ != nullptr ? entry_->key : field_->key;
+        if (entry_ != nullptr) return entry_->key;
+        WEFT_CHECK(field_ != nullptr);
+        return field_->key;
     }
     [[nodiscard]] bool lives() const;
 
