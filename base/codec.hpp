@@ -61,6 +61,12 @@ public:
     [[nodiscard]] std::size_t size() const { return out_.size(); }
     // What was written so far. The next write invalidates the view.
     [[nodiscard]] byte_view view() const { return out_; }
+    // Replaces two of these bytes by the low 16 bits of a number.
+    void set_u16(std::size_t at, std::size_t number) {
+        out_[at] = static_cast<std::byte>(number);
+        out_[at + 1] = static_cast<std::byte>(number >> 8U);
+    }
+    void zeros(std::size_t count) { out_.resize(out_.size() + count); } // appends them
     // Moves the bytes out, and leaves the writer empty.
     [[nodiscard]] bytes take() { return std::move(out_); }
     void shrink_to(std::size_t size) { out_.resize(size); } // rolls back to an earlier size

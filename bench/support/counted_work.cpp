@@ -55,8 +55,8 @@ void registers(sim::simulation& world, replica& member, std::string_view what) {
     WEFT_CHECK(a.status()->vector == b->area("site").status()->vector);
 }
 
-// A put of a new order, or an update of one of its fields.
-void records(sim::simulation& world, replica& member, bool updates) {
+// A put of a new order, its way to another member, or an update of one of its fields.
+void records(sim::simulation& world, replica& member, std::string_view what) {
     constexpr std::size_t count = 1'000;
     replica area = member.area("site");
     world.run_ms(1'000);
@@ -66,7 +66,16 @@ void records(sim::simulation& world, replica& member, bool updates) {
         for (std::size_t at = 0; at < count; ++at)
             WEFT_CHECK(orders.put(bench::order_key(at), content));
     };
-    if (!updates) return counted(put, count);
+    if (what == "put record") return counted(put, count);
+    if (what == "remote record") {
+        sim::host& b = world.add({.name = "b", .join = {"sim:a"}});
+        WEFT_CHECK(b.start());
+        world.run_ms(5'000);
+        put();
+        counted([&] { world.run_ms(5'000); }, count);
+        WEFT_CHECK(area.status()->vector == b->area("site").status()->vector);
+        return;
+    }
     put();
     world.run_ms(5'000);
     counted(
@@ -165,7 +174,7 @@ int main(int argc, char** argv) try {
     std::string_view what = argv[1];
     if (constexpr std::string_view flat = "flat "; what.starts_with(flat)) {
         what.remove_prefix(flat.size());
-        set_environment_variable("WEFT_FLAT_RECORDS", "1");
+        set_environment_variable("WEFT_FLAT_RECORDS", "new");
     }
     sim::simulation world({.seed = 1});
     sim::host& a = world.add({.name = "a"});
@@ -176,8 +185,8 @@ int main(int argc, char** argv) try {
     WEFT_CHECK(a.start());
     if (what == "write" || what == "read" || what == "remote change") {
         registers(world, *a, what);
-    } else if (what == "put record" || what == "update record") {
-        records(world, *a, what == "update record");
+    } else if (what.ends_with(" record")) {
+        records(world, *a, what);
     } else if (what.ends_with(" order")) {
         orders_in_use(world, *a, what);
     } else if (what == "frozen read" || what == "state transfer") {

@@ -191,20 +191,24 @@ const child_key* row_reader::key() {
 row_field::row_field(const scanned_object& row, std::string_view name, const conflict_index& rules)
     : key_(row.key()), rules_(rules) {
     auto is_wanted = [name](std::string_view other) { return same_name(other, name); };
-    fields_ = std::get_if<map_store>(&row.with(is_wanted, decoded_).data());
-    if (fields_ != nullptr) field_ = first_shown(*fields_, {&key_, 1}, name, &rules);
+    fields_ = row.fields(is_wanted, decoded_);
+    field_ = fields_.find(name);
+    if (!field_ || field_.is_flat() || is_shown(field_.entry(), {&key_, 1}, &rules)) return;
+    const child_entry* other = first_shown(field_.around(), {&key_, 1}, name, &rules);
+    field_ = other == nullptr ? field_view() : fields_.find(name, other->key.type());
 }
 
 const value* row_field::content(value& made) const {
-    type_id type = field_->key.type();
-    if (type.kind == type_kind::lww_register && !rules_.rules().empty()) {
-        const std::array path{key_, field_->key.name()};
-        auto ruled = rules_.read(path, type, *field_->value.writes());
+    const type_id type = field_.type();
+    const std::array path{key_, field_.name()};
+    if (type.kind == type_kind::lww_register && !rules_.rules().empty() &&
+        (!field_.is_flat_write() || rules_.rules().may_decide(path, type, 1))) {
+        auto ruled = rules_.read(path, type, *field_.entry().value.writes());
         if (ruled && ruled->values.size() < 2)
             return &(made = ruled->values.empty() ? value() : ruled->values.front());
     }
-    if (const value* single = single_value(field_->value, type, made)) return single;
-    return json_text(*fields_, *field_, {key_, field_->key.name()}, rules_, made);
+    if (const value* single = single_value(field_, made)) return single;
+    return json_text(field_.around(), field_.entry(), {key_, field_.name()}, rules_, made);
 }
 
 const value* cell_reader::json(const scanned_object& row, value& made) const {

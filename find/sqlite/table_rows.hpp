@@ -96,7 +96,7 @@ public:
     ~row_field() = default;
 
     // False if the row is no map, or lacks the field.
-    [[nodiscard]] bool exists() const { return field_ != nullptr; }
+    [[nodiscard]] bool exists() const { return static_cast<bool>(field_); }
     // Of a field that exists; as cell_reader::json.
     [[nodiscard]] const value* content(value& made) const;
 
@@ -104,8 +104,8 @@ private:
     std::string_view key_;
     const conflict_index& rules_;
     std::optional<object> decoded_;
-    const map_store* fields_ = nullptr;
-    const child_entry* field_ = nullptr;
+    map_view fields_;
+    field_view field_;
 };
 
 // Reads the cells of rows.

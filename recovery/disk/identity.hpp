@@ -3,6 +3,7 @@
 #include "base/ids.hpp"
 #include "clock/hlc.hpp"
 #include "recovery/disk/wal.hpp"
+#include "replica/types/options.hpp"
 #include "replica/types/replica_identity.hpp"
 
 #include <functional>

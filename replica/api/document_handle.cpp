@@ -1,5 +1,7 @@
 #include "replica/api/document_handle.hpp"
 
+#include "replica/api/new_record.hpp"
+
 namespace weft {
 namespace {
 
@@ -10,6 +12,10 @@ public:
     result<void> write(operation&& op) override {
         op.in_document = true;
         return to_->write(std::move(op));
+    }
+    [[nodiscard]] bool create(std::string_view key, bool is_document,
+                              const field_lister& list) override {
+        return is_document && to_->create(key, true, list);
     }
     result<void> together(const std::function<result<void>(store_access&)>& what) override {
         return to_->together([&](store_access& all) {
@@ -63,12 +69,24 @@ result<void> create_document(store_access& in, const object_path& key) {
 result<void>
 document_handle::put(std::initializer_list<std::pair<std::string_view, value>> fields) {
     return access_->together([&](store_access& all) {
+        std::vector<untyped_field> listed;
+        listed.reserve(fields.size());
+        for (const auto& [name, content] : fields) listed.push_back({name, content.borrowed()});
+        if (put_new_record(all, path_, listed, true)) return result<void>();
         result<void> done = create_document(all, path_);
         map_handle here(all, path_);
         for (const auto& [name, content] : fields) {
             if (done) done = here.put(name, content);
         }
         return done;
+    });
+}
+
+result<void> document_handle::put_document(const member_tree& content) {
+    return access_->together([&](store_access& all) {
+        if (put_new_record(all, path_, content, true)) return result<void>();
+        auto made = create_document(all, path_);
+        return made ? write_members(all, path_, nullptr, content) : made;
     });
 }
 

@@ -25,10 +25,7 @@ public:
     // The same with the members of a struct.
     template <has_fields Struct>
     result<void> put(const Struct& content) {
-        return access_->together([&](store_access& all) {
-            if (auto made = create_document(all, path_); !made) return made;
-            return map_handle(all, path_).put(content);
-        });
+        return put_document(struct_codec::tree_of(content));
     }
     // As map_handle::upsert.
     template <has_fields Struct, std::invocable<Struct&> Change>
@@ -40,6 +37,9 @@ public:
     [[nodiscard]] result<bool> exists() const; // a plain map of that key does not count
     // Always remove_wins_map, although the object is stored as a map.
     [[nodiscard]] type_id type() const { return {type_kind::remove_wins_map}; }
+
+private:
+    result<void> put_document(const member_tree& content);
 };
 
 inline document_handle object_scope::remove_wins_map(std::string_view name) const {

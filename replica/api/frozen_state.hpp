@@ -57,14 +57,17 @@ public:
         // Unlike with_fields it keeps no decoded copy in this object.
         auto read = [&](const stored_fields& all) { struct_codec::read_map(all, out); };
         std::optional<object> made;
-        return visit_fields(object_.with([](std::string_view) { return true; }, made), read,
+        return visit_fields(object_.fields([](std::string_view) { return true; }, made), read,
                             left_out);
     }
     // Calls `visit` with the fields of a map, and gives what it could not read.
     template <class Visit>
     std::optional<unreadable_object>
     with_fields(Visit visit, std::optional<element_fragment>* left_out = nullptr) const {
-        return visit_fields(object_.entry().value, visit, left_out);
+        if (!object_.is_flat()) (void)object_.entry(); // then `made` stays empty
+        std::optional<object> made;
+        return visit_fields(object_.fields([](std::string_view) { return true; }, made), visit,
+                            left_out);
     }
     // The same for a `visit` that reads only the field `name` and its former ones, and keeps no pointer.
     template <class Visit>
@@ -75,7 +78,7 @@ public:
                    std::ranges::any_of(former, [&](const auto* one) { return field == one->name; });
         };
         std::optional<object> made;
-        return visit_fields(object_.with(is_read, made), visit, nullptr);
+        return visit_fields(object_.fields(is_read, made), visit, nullptr);
     }
     // As `get`, for a field of a map.
     template <class T>
@@ -108,13 +111,11 @@ private:
         : of_(std::move(of)), object_(std::move(which)) {}
 
     template <class Visit>
-    std::optional<unreadable_object> visit_fields(const object& content, Visit& visit,
+    std::optional<unreadable_object> visit_fields(map_view map, Visit& visit,
                                                   std::optional<element_fragment>* left_out) const {
         std::optional<unreadable_object> failure;
         std::string_view name = object_.key();
-        bool is_map = std::holds_alternative<map_store>(content.data());
-        visit(
-            stored_fields(is_map ? &content : nullptr, {&name, 1}, of_->ruled, failure, left_out));
+        visit(stored_fields(std::move(map), {&name, 1}, of_->ruled, failure, left_out));
         return failure;
     }
     // The value of a register, counter or flag. Points into the state, or to `made`. Null if there is no

@@ -1,5 +1,6 @@
 #include "replica/api/handles.hpp"
 
+#include "replica/api/new_record.hpp"
 #include "replica/state/shown_objects.hpp"
 
 namespace weft {
@@ -101,6 +102,10 @@ result<std::optional<value>> object_handle::read_value() const {
     std::optional<value> out;
     object_path::parts path(path_);
     auto look = [&](const state_view& now) {
+        if (auto flat = shown_flat_register(now, path, type_)) {
+            if (!flat->is_absent()) out = std::move(flat);
+            return;
+        }
         const object* there = now.objects.find(path, type_);
         if (there == nullptr) return;
         const auto& writes = there->as<register_store<value>>();
@@ -274,8 +279,11 @@ result<void> object_scope::remove(std::string_view name) const {
 
 // This reads only to save writes. So it also works before the first state has come.
 result<void> map_handle::put_members(const member_tree& content) {
-    return access_->together(
-        [&](store_access& all) { return write_members(all, path_, nullptr, content); });
+    return access_->together([&](store_access& all) {
+        return put_new_record(all, path_, content, false)
+                   ? result<void>()
+                   : write_members(all, path_, nullptr, content);
+    });
 }
 
 result<std::vector<std::string>> map_handle::names() const {
@@ -283,13 +291,9 @@ result<std::vector<std::string>> map_handle::names() const {
     object_path::parts path(path_);
     auto was_read = access_->read_at(path_, [&](const state_view& now) {
         out.clear();
-        const object* map = now.objects.find(path, type_);
-        if (map == nullptr) return;
-        for (const auto& child : map->as<map_store>().children()) {
-            std::string_view name = child.key.name();
-            if (is_shown(child, path, &now.conflicts) && (out.empty() || out.back() != name))
-                out.emplace_back(name);
-        }
+        std::optional<unreadable_object> failure;
+        const stored_fields map(now.objects.find_map(path), path, &now.conflicts, failure);
+        for (const std::string_view name : map.names()) out.emplace_back(name);
     });
     if (!was_read) return fail(was_read.error());
     return out;

@@ -16,6 +16,13 @@ public:
     virtual ~store_access() = default;
     // Checks and applies one operation: in the open transaction, or as a transaction of its own.
     virtual result<void> write(operation&& op) = 0;
+    // In place of single writes: makes a flat record, or such a document, under a key that holds nothing. It
+    // refuses nothing. It gives false, with nothing done, wherever single writes might fail or do more. Only
+    // a transaction creates anything.
+    [[nodiscard]] virtual bool create(std::string_view /*key*/, bool /*is_document*/,
+                                      const field_lister& /*list*/) {
+        return false;
+    }
     // Runs `what` as one transaction, or inside the open one. An error of `what` fails that whole
     // transaction.
     virtual result<void> together(const std::function<result<void>(store_access&)>& what) = 0;

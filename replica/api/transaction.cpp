@@ -47,6 +47,10 @@ result<void> transaction::write(operation&& op) {
     return done;
 }
 
+bool transaction::create(std::string_view key, bool is_document, const field_lister& list) {
+    return !failure_ && observer_ == nullptr && core_.data.changes.create(key, is_document, list);
+}
+
 // Without areas a member has one id, and may get rights before it has met this one.
 result<void> transaction::check_taker(const operation& transfer) const {
     if (transfer.extra == nullptr || (!has_areas_ && part_of_ == nullptr)) return {};

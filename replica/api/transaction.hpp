@@ -95,6 +95,8 @@ private:
     friend class tree_nodes;
     friend class undo_stack;
     result<void> write(operation&& op) override;
+    [[nodiscard]] bool create(std::string_view key, bool is_document,
+                              const field_lister& list) override;
     result<void> together(const std::function<result<void>(store_access&)>& what) override;
     result<void> read(const std::function<void(const state_view&)>& visitor) const override;
     [[nodiscard]] result<void> check_known(const object_path& where) const override;

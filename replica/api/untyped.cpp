@@ -4,6 +4,7 @@
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/list_edits.hpp"
 #include "crdt/tree/node_place.hpp"
+#include "replica/api/new_record.hpp"
 #include "replica/state/field_value.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
@@ -187,6 +188,7 @@ bool untyped_handle::counts(const store_access& all, const value& content) const
 
 result<void> untyped_handle::put(std::vector<untyped_field> fields) const {
     return access_->together([&](store_access& all) -> result<void> {
+        if (put_new_record(all, path_, fields, is_document_)) return {};
         object_path::parts parts(path_);
         path_names here = parts;
         std::vector<std::string_view> path;

@@ -1,5 +1,6 @@
 // The calls of untyped_handle that take a map as a whole record.
 #include "crdt/json_array.hpp"
+#include "replica/api/new_record.hpp"
 #include "replica/api/untyped.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/structs/merging.hpp"
@@ -14,9 +15,9 @@ result<bool> visit_record(const state_view& now, std::span<const std::string_vie
                           std::optional<element_fragment>* left_out,
                           const std::function<void(const stored_fields&, bool is_map)>& visit) {
     std::optional<unreadable_object> failure;
-    const object* map = find_shown(now, path, {type_kind::map});
+    const map_view map = find_shown_map(now, path);
     const stored_fields fields(map, path, &now.conflicts, failure, left_out);
-    if (map != nullptr) {
+    if (map) {
         visit(fields, true);
     } else {
         std::vector<type_id> types = shown_types(now, path);
@@ -133,6 +134,9 @@ result<void> untyped_handle::write_record(const member_tree* before, const membe
         auto step = plan_record(all, path_, before, after, how);
         if (!step) return fail(step.error());
         if (*step == record_step::nothing) return {};
+        if (*step == record_step::create && before == nullptr &&
+            put_new_record(all, path_, after, how.is_document))
+            return {};
         if (*step == record_step::create && how.is_document) {
             if (auto made = create_document(all, path_); !made) return made;
         }

@@ -27,7 +27,7 @@ history::history(const engine_options& options, random_generator& random, step_c
                  subscribers& subscribers, own_ids& ids, durability& durability, arbiter& arbiter)
     : options_(options), random_(random), step_(step), readers_(readers), clocks_(clocks),
       formats_(formats), subscribers_(subscribers), ids_(ids), durability_(durability),
-      arbiter_(arbiter), own_(options.is_device()),
+      arbiter_(arbiter), own_(options.is_device(), options.builds_flat),
       held_back_(limits::buffer_share(options_.buffer_bytes_max)) {}
 
 // ---- the start
@@ -418,6 +418,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
         std::optional<object_changes> notified;
         if (notifies) notified = subscribers_.notify(step_, change, run.header, from.who.member);
         state_.want_shown(notified.has_value());
+        if (options_.builds_flat) left.build_records(change.operations.size());
         std::size_t entry = 0;             // of `said`
         std::optional<bool> is_concurrent; // found out only where it matters
         for (dot at{run.header.origin, change.first}; at.counter < change.end; ++at.counter) {

@@ -129,6 +129,8 @@ public:
     }
     // Adds an operation and applies it, behind those that are pending.
     [[nodiscard]] result<void> apply_own(const operation& op);
+    // The same for all operations of a new record. False, with nothing done, as in keyspace::build.
+    [[nodiscard]] bool build_own(std::span<const operation> all);
     void apply_pending(bool at_end = false);
     // The open run spends rights on bounded counters, or states something else that must be said only once.
     void spends() { run_spends_ = true; }

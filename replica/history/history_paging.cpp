@@ -1,4 +1,4 @@
-// How a history packs and unpacks the keys of its state.
+// How a history flattens, packs and unpacks the keys of its state.
 #include "replica/history/history.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/storage/block_store.hpp"
@@ -14,9 +14,20 @@ void history::evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int6
     arbiter_.park(state_);
 }
 
+bool history::build_own(std::span<const operation> all) {
+    WEFT_CHECK(!own_.has_pending());
+    dot at{ids_.id(), own_.next_counter()};
+    readers_.close(); // as in apply_own
+    const std::vector<built_step> steps = own_.build(all, state_);
+    for (std::size_t index = 0; index < steps.size(); ++index, ++at.counter) {
+        note_for_followers(all[index], at, steps[index].where);
+        arbiter_.note(state_, all[index], at, own_.so_far().stamp, steps[index].where);
+    }
+    return !steps.empty();
+}
+
 void history::flatten() {
-    if (own_.is_open()) return;
-    if (state().is_flattened()) return state_.unpin();
+    if (own_.is_open() || state().is_flattened()) return;
     const read_gate::change meanwhile(readers_);
     state_.flatten();
 }

@@ -22,13 +22,14 @@ result<void> check_path(std::span<const std::string_view> path) {
                                           " deep, limit " + std::to_string(limits::map_depth_max));
     }
     for (std::string_view name : path) {
+        if (is_valid_name(name)) continue;
         if (name.empty()) return fail(errc::invalid_argument, "empty key or field");
         if (name.size() > limits::key_bytes_max) {
             return fail(errc::over_limit, "key or field of " + std::to_string(name.size()) +
                                               " bytes, limit " +
                                               std::to_string(limits::key_bytes_max));
         }
-        if (!is_utf8(name)) return fail(errc::invalid_argument, "key or field that is not UTF-8");
+        return fail(errc::invalid_argument, "key or field that is not UTF-8");
     }
     return {};
 }

@@ -38,6 +38,8 @@ public:
     [[nodiscard]] result<void> begin(std::uint64_t wall_ms, hlc stamp_max = any_stamp);
     // Limits and budgets are checked here. The state shows the operation at once.
     [[nodiscard]] result<void> apply(operation&& op);
+    // As store_access::create.
+    [[nodiscard]] bool create(std::string_view key, bool is_document, const field_lister& list);
     // An error if the open change, as it is now, must not be committed.
     [[nodiscard]] result<void> check_end() {
         return unlisted_.empty() && !further_checks_.are_due ? result<void>() : check_whole();
@@ -202,7 +204,8 @@ private:
         bool is_over_quota = false; // the same
         bool is_log_full = false;
     } device_;
-    byte_writer increment_; // of a register, while it is applied
+    byte_writer increment_;             // of a register, while it is applied
+    std::vector<operation> new_record_; // valid only inside `create`, which reuses its memory
 };
 
 } // namespace weft

@@ -20,8 +20,8 @@ static_assert(limits::run_bytes_target + limits::device_change_bytes_max +
 
 } // namespace
 
-open_change::open_change(bool of_device)
-    : of_device_(of_device),
+open_change::open_change(bool of_device, bool builds_flat)
+    : of_device_(of_device), builds_flat_(builds_flat),
       most_(of_device
                 ? size_limits{limits::device_change_operations_max, limits::device_change_bytes_max,
                               limits::device_run_operations_target}
@@ -122,6 +122,20 @@ contested open_change::apply(const operation& op, keyspace& state, const version
     contested out = state.apply(op, {self_, next_counter_++}, stamp_, applied, &undo_);
     if (lists_ && (op.what == action::insert || op.what == action::erase))
         list_.back().shown = state.shown();
+    return out;
+}
+
+std::vector<built_step> open_change::build(std::span<const operation> all, keyspace& state) {
+    std::vector<built_step> out = state.build(all, {{self_, next_counter_}, stamp_}, &undo_);
+    state.want_shown(lists_);
+    for (std::size_t at = 0; at < out.size(); ++at, ++next_counter_) {
+        const operation& op = all[at];
+        run_.add(op);
+        if (!lists_) continue;
+        list(op);
+        note_key({self_, next_counter_}, state.pass(op, out[at]));
+        if (op.what == action::insert) list_.back().shown = state.shown();
+    }
     return out;
 }
 

@@ -29,7 +29,8 @@ public:
     };
 
     // The changes and runs of a device are smaller, so that members admit them.
-    explicit open_change(bool of_device = false);
+    // `builds_flat` is as in engine_options.
+    explicit open_change(bool of_device = false, bool builds_flat = false);
 
     // Before the first change of a replica id. `dependencies` are those of its newest change.
     void start(replica_id self, std::uint64_t next_counter, version_vector dependencies);
@@ -43,6 +44,11 @@ public:
     [[nodiscard]] result<void> has_room(const operation& op) const;
     // The same for an operation that is applied next.
     [[nodiscard]] result<void> make_room_for(const operation& op);
+    // Whether it can surely take so many operations, which remove nothing, and have `size` bytes in the run.
+    [[nodiscard]] bool has_room(std::size_t operations, std::size_t size) const {
+        return run_.change_operations() + operations <= most_.change_operations &&
+               run_.change_bytes() + size < most_.change_bytes;
+    }
     // No other change comes into the run of the open one.
     void end_run_with_change() { ends_run_ = true; }
     // The operations that the open change has so far do not count for `has_room`.
@@ -62,6 +68,8 @@ public:
     [[nodiscard]] const pending_operations& pending() const { return pending_; }
     // Writes an operation and applies it. Nothing may be pending.
     contested apply(const operation& op, keyspace& state, const version_vector& applied);
+    // The same for all operations of a new record, if keyspace::build takes them. Gives its steps.
+    [[nodiscard]] std::vector<built_step> build(std::span<const operation> all, keyspace& state);
     [[nodiscard]] bool has_pending() const { return pending_.size() > 0; }
     // At least as much as the state grows by what is pending.
     [[nodiscard]] std::uint64_t pending_state_bytes() const;
@@ -113,6 +121,7 @@ private:
     };
 
     const bool of_device_;
+    const bool builds_flat_;
     const size_limits most_;
     remove_count removes_; // on a device, in the open change
     bool ends_run_ = false;
@@ -145,6 +154,7 @@ void open_change::apply_pending(keyspace& state, const version_vector& applied, 
     dot at{self_, next_counter_ - all.size()};
     keyspace::series left(state, all, readers);
     auto apply_some = [&](std::size_t count, hlc stamp, undo_log* undo) {
+        if (builds_flat_ && undo == nullptr) left.build_records(count);
         for (; count > 0; --count, ++at.counter) {
             const operation& op = left.next();
             each(op, at, stamp, left.take(at, stamp, applied, undo));

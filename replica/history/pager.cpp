@@ -49,8 +49,6 @@ bool pager::is_spilling() const {
 }
 
 void pager::keep_budget() {
-    if (history_.own().is_open()) return;
-    history_.unpin();
     const std::uint64_t before_bytes = counted_.hot_bytes;
     count();
     due_ = instant::never();
@@ -79,10 +77,10 @@ void pager::keep_budget() {
 }
 
 void pager::before_replay(const shared_bytes& run) {
+    history_.unpin();
     if (!cache_) return;
     const auto header = read_run_header(run.view);
     if (!header) return; // the replay reports it
-    history_.unpin();
     const bool is_later = header->oldest.ms() >= replayed_.ms() + pager_poll_ms;
     if (is_later) replayed_ = header->oldest;
     const cold_keys* cold = history_.objects().cold();

@@ -21,11 +21,13 @@ public:
 
     // Whether a call under the lock needs a `tick`. Most calls on a state that fits the budget do not.
     [[nodiscard]] bool wants_tick() const {
-        return history_.objects().state_bytes() >= tick_at_bytes_;
+        return history_.objects().state_bytes() >= tick_at_bytes_ || history_.objects().has_pins();
     }
     // After each step. Pointers into the state end here.
     void tick() {
         if (flattens_) history_.flatten();
+        if (history_.own().is_open()) return;
+        history_.unpin();
         if (cache_) keep_budget();
     }
     // The same before each replayed run. Its stamp is the time, so that large keys do not stay for good.

@@ -4,6 +4,7 @@
 #include "crdt/object.hpp"
 #include "resolve/conflict.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -67,6 +68,9 @@ struct operation {
     // its element type.
     bool refuses_twin = false;
 };
+
+// Appends the operations that write the fields of a new record, as `writer` makes them. False if it cannot.
+using field_lister = std::function<bool(replica_id writer, std::vector<operation>& out)>;
 
 // An operation without an amount or extras. It borrows `path`.
 [[nodiscard]] inline operation operation_at(std::span<const std::string_view> path, type_kind kind,

@@ -83,6 +83,9 @@ value value_at(const state_view& state, const object_change& o) {
     std::size_t size = 1;
     for (const std::string& field : o.fields) parts.at(size++) = field;
     std::span path(parts.data(), size);
+    if (auto flat =
+            is_register(o.type.kind) ? shown_flat_register(state, path, o.type) : std::nullopt)
+        return std::move(*flat);
     const object* there = find_shown(state, path, o.type);
     if (there == nullptr || !is_in_shown_elements(state, path)) return value::absent();
     switch (o.type.kind) {

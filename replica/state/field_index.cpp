@@ -80,7 +80,8 @@ void field_index::tally(const std::optional<typed_entry>& one, bool is_added) {
 void field_index::replace(std::string_view key, const map_view& before, const map_view& after) {
     follows_ = covers(key);
     if (!follows_) return;
-    before_ = entry_in(before, child_key({key, {type_kind::map}}));
+    before_.reset();
+    if (before) before_ = entry_in(before, child_key({key, {type_kind::map}}));
     update(entry_in(after, child_key({key, {type_kind::map}})), key);
 }
 
@@ -114,7 +115,7 @@ void field_index::build(const keyspace& state, std::size_t count) {
         }
         std::optional<object> made;
         const std::optional<typed_entry> found =
-            at->is_record() ? entry_in(&at->with(is_indexed, made), child_key({key, {}}))
+            at->is_record() ? entry_in(at->fields(is_indexed, made), child_key({key, {}}))
                             : entry_of(at->around(), key);
         if (found) entries_.insert(found->place);
         tally(found, true);

@@ -68,7 +68,7 @@ public:
     void after_change(const map_store& root, std::string_view key, bool came_or_went) {
         if (follows_ || (came_or_went && covers(key))) update(entry_of(root, key), key);
     }
-    // In place of these two, for a key that has only a map, before and after.
+    // In place of these two, for a key that has only a map, before and after. `before` may be none.
     void replace(std::string_view key, const map_view& before, const map_view& after);
 
     bool release(std::size_t& left); // see ordered_map

@@ -612,17 +612,6 @@ const map_store* keyspace::around(std::span<const std::string_view> path) const 
     return above == nullptr ? nullptr : &above->as<map_store>();
 }
 
-std::vector<type_id> keyspace::types_at(std::span<const std::string_view> path) const {
-    std::vector<type_id> out;
-    const map_store* parent = around(path);
-    if (parent == nullptr) return out;
-    for (auto at = parent->children().lower_bound(child_ref{path.back(), before_all_types});
-         at != parent->children().end() && at->key.name() == path.back(); ++at) {
-        if (at->value.live()) out.push_back(at->key.type());
-    }
-    return out;
-}
-
 namespace {
 
 void check_sequences(const object& here) {

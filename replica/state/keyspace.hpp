@@ -54,6 +54,12 @@ struct contested {
     explicit operator bool() const { return object || names != 0 || flipped; }
 };
 
+// What an operation did that has gone into a new flat record, together with others.
+struct built_step {
+    contested where;            // as keyspace::apply would have said
+    std::uint32_t inserted = 0; // elements of a list
+};
+
 struct undo_step; // replica/state/undo_log.hpp
 struct undo_log;
 class cold_keys;    // replica/state/paging/cold_keys.hpp
@@ -87,6 +93,14 @@ public:
                     undo_log* undo) {
         return apply(op, value(op.argument), at, stamp, dependencies, undo, nullptr);
     }
+    // Whether `build` can create that key: it is surely unknown, and none of weft's own.
+    [[nodiscard]] bool may_build(std::string_view key) const;
+    // Applies the operations with which one change creates such a key, and makes a flat record of them.
+    // Gives a step for each. Gives none, and changes nothing, unless flat_builder takes them all.
+    [[nodiscard]] std::vector<built_step> build(std::span<const operation> all,
+                                                const stamped_dot& first, undo_log* undo);
+    // Makes one of these operations the last one, for `shown`.
+    contested pass(const operation& op, const built_step& step);
     // Takes back the local operations that `undo` recorded, the newest first.
     void roll_back(undo_log&& undo);
     // A local transaction is done: texts and lists may forget what it deleted.
@@ -121,6 +135,12 @@ public:
     [[nodiscard]] flat_map flat_map_of(std::string_view key) const;
     // Whether that key is a flat record.
     [[nodiscard]] bool is_flat(std::string_view key) const { return cold_ && has_flat(key); }
+    // The only value of a register in a flat record, or value::absent if the record lacks that register.
+    // Nothing if the key is not flat, or the register has to be decoded.
+    [[nodiscard]] std::optional<value> flat_register(std::span<const std::string_view> path,
+                                                     type_id type) const {
+        return cold_ && path.size() > 1 ? find_flat_register(path, type) : std::nullopt;
+    }
     // The map that contains the last name of a path; null if that map is not there.
     [[nodiscard]] const map_store* around(std::span<const std::string_view> path) const;
     // The live types under one name. A read without a type takes the first.
@@ -250,6 +270,8 @@ public:
     void thaw(std::string_view key);
     // Frees the keys that were decoded for readers without a read_scope.
     void unpin();
+    // Whether there are such keys.
+    [[nodiscard]] bool has_pins() const { return cold_ && has_pinned_keys(); }
     // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited. A `sink`
     // gets the new blocks from now on.
     void evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
@@ -299,6 +321,9 @@ private:
     }
     [[nodiscard, gnu::noinline]] const keyspace& paged_holder_of(std::string_view key) const;
     [[nodiscard]] bool has_flat(std::string_view key) const;
+    [[nodiscard]] std::optional<value> find_flat_register(std::span<const std::string_view> path,
+                                                          type_id type) const;
+    [[nodiscard]] bool has_pinned_keys() const;
     [[nodiscard]] std::uint64_t paged_bytes() const;
     object_weight insert(const child_ref& where, object&& whole);
 
@@ -467,6 +492,9 @@ public:
     [[nodiscard]] const operation& next() const { return left_.front(); }
     // Applies `next()`, as keyspace::apply does, but for the argument, which is moved away.
     contested take(dot at, hlc stamp, const version_vector& dependencies, undo_log* undo);
+    // The next `count` operations are one change, which is not taken back. The records that it creates
+    // become flat, as by keyspace::build. So the state can have some of its operations before they are taken.
+    void build_records(std::size_t count) { building_ = count; }
     // Call it between two changes. Within a change, the keyspace may be copied only while the gate is open.
     void end_change() { last_ = nullptr; }
     // Call it after an eviction between two operations.
@@ -476,6 +504,7 @@ private:
     static constexpr std::size_t together = 32;
 
     void fetch();
+    [[nodiscard]] const built_step* next_built(const stamped_dot& at);
     [[nodiscard]] bool is_beside_last(const operation& op) const;
 
     const operation* last_ = nullptr; // if it has set keyspace::last_map_
@@ -485,6 +514,9 @@ private:
     std::optional<std::array<glimpse, together>> places_; // a lone operation does not pay for them
     std::size_t fetched_ = 0;
     std::size_t next_ = together;
+    std::size_t building_ = 0;      // operations that are left of such a change
+    std::size_t on_key_ = 0;        // of these, how many follow on the key of the last one
+    std::vector<built_step> built_; // of all operations on that key; empty if they go one by one
 };
 
 } // namespace weft

@@ -34,6 +34,33 @@ map_view keyspace::find_map(std::span<const std::string_view> path) const {
     return out;
 }
 
+std::vector<type_id> keyspace::types_at(std::span<const std::string_view> path) const {
+    std::vector<type_id> out;
+    if (is_flat(path[0]) && !is_object_name(path.back())) {
+        if (path.size() == 1) return {{type_kind::map}};
+        const map_view map = find_map_record(path.first(path.size() - 1));
+        if (const field_view field = map.find(path.back())) out.push_back(field.type());
+        return out;
+    }
+    const map_store* parent = around(path);
+    if (parent == nullptr) return out;
+    for (auto at = parent->children().lower_bound(child_ref{path.back(), before_all_types});
+         at != parent->children().end() && at->key.name() == path.back(); ++at) {
+        if (at->value.live()) out.push_back(at->key.type());
+    }
+    return out;
+}
+
+std::optional<value> keyspace::find_flat_register(std::span<const std::string_view> path,
+                                                  type_id type) const {
+    const flat_map top = flat_map_of(path[0]);
+    if (!top) return std::nullopt;
+    const std::optional<flat_cell> cell = top.locate(path.subspan(1), type, nullptr);
+    if (cell && cell->form != cell_form::write) return std::nullopt;
+    cold_->count_hit();
+    return cell ? flat_map::value_in(cell->content) : value::absent();
+}
+
 bool keyspace::is_document(std::string_view key) const {
     if (const flat_map top = cold_ ? flat_map_of(key) : flat_map())
         return top.find({creations_field, {type_kind::remove_wins_map}}) != nullptr;
@@ -94,6 +121,8 @@ void keyspace::thaw(std::string_view key) {
 void keyspace::unpin() {
     if (cold_) cold_->unpin();
 }
+
+bool keyspace::has_pinned_keys() const { return cold_->has_pins(); }
 
 bool keyspace::packs_keys() const { return cold_ && cold_->packs_keys(); }
 

@@ -60,13 +60,35 @@ type_id type_of_key(const operation& op) {
     if (readers_ != nullptr) readers_->close();
 }
 
+// Null if the next operation has to be applied.
+const built_step* keyspace::series::next_built(const stamped_dot& at) {
+    if (on_key_ == 0) {
+        const operation& first = left_.front();
+        for (on_key_ = 1; on_key_ < building_ && same_name(left_[on_key_].path[0], first.path[0]);)
+            ++on_key_;
+        built_.clear();
+        // A map that begins with one field mostly grows field by field.
+        if (on_key_ > 1 && first.path.size() > 1 && !first.in_document &&
+            into_.may_build(first.path[0]))
+            built_ = into_.build(left_.first(on_key_), at, nullptr);
+    }
+    --building_;
+    --on_key_;
+    return built_.empty() ? nullptr : &built_[built_.size() - 1 - on_key_];
+}
+
 contested keyspace::series::take(dot at, hlc stamp, const version_vector& dependencies,
                                  undo_log* undo) {
     if (next_ == together) fetch();
     const auto* where = next_ < fetched_ ? &(*places_)[next_] : nullptr;
     ++next_;
     operation& op = left_.front();
+    const built_step* built = building_ > 0 ? next_built({at, stamp}) : nullptr;
     left_ = left_.subspan(1);
+    if (built != nullptr) [[unlikely]] {
+        last_ = nullptr;
+        return into_.pass(op, *built);
+    }
     if (op.path.size() == 1) {
         last_ = nullptr;
         return into_.apply(op, std::move(op.argument), at, stamp, dependencies, undo, where);

@@ -10,6 +10,11 @@
 // these, and a member those of devices. They are inline, because each write calls them.
 namespace weft {
 
+// Whether a key or field may have that name.
+[[nodiscard]] inline bool is_valid_name(std::string_view name) {
+    return !name.empty() && name.size() <= limits::key_bytes_max && is_utf8(name);
+}
+
 // The largest value of an operation that a caller may give, and text that is text.
 [[nodiscard]] inline result<void> check_value(const operation& op) {
     const value& v = op.argument;

@@ -79,6 +79,8 @@ public:
     [[nodiscard]] bool is_packed() const { return kept_ != nullptr; }
     // As packed_key::is_record. False for a key that is not packed.
     [[nodiscard]] bool is_record() const { return record_ != nullptr; }
+    // Whether it is a flat record.
+    [[nodiscard]] bool is_flat() const { return record_ != nullptr && record_->is_flat(); }
 
     // The object. Of a map it has at least the fields whose names are `wanted`, and may lie in `made`.
     template <class Filter>
@@ -87,6 +89,13 @@ public:
             return entry_->value;
         if (unpacked_.is_decoded()) return entry().value;
         return made.emplace(record_->decode_fields(std::cref(wanted)));
+    }
+    // The same as a view, which is of no map if the object is none. A flat record is read in place.
+    template <class Filter>
+    [[nodiscard]] map_view fields(const Filter& wanted, std::optional<object>& made) const {
+        if (is_flat()) return map_view(flat_map(record_->parts, *record_->tables));
+        const auto* map = std::get_if<map_store>(&with(wanted, made).data());
+        return map == nullptr ? map_view() : map_view(*map);
     }
     // The whole object.
     [[nodiscard]] const child_entry& entry() const {

@@ -147,7 +147,7 @@ map_view find_shown_map(const state_view& now, std::span<const std::string_view>
 
 std::vector<type_id> shown_types(const state_view& now, std::span<const std::string_view> path) {
     std::vector<type_id> out = now.objects.types_at(path);
-    if (!now.conflicts.rules().empty())
+    if (!now.conflicts.rules().empty() && !now.objects.is_flat(path[0]))
         std::erase_if(out, [&](type_id type) { return find_shown(now, path, type) == nullptr; });
     return out;
 }

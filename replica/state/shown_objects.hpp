@@ -60,6 +60,13 @@ find_shown(const state_view& now, std::span<const std::string_view> path, type_i
 // The same for a map. It decodes no flat record.
 [[nodiscard]] map_view find_shown_map(const state_view& now,
                                       std::span<const std::string_view> path);
+// As keyspace::flat_register, but nothing if a rule may read the register otherwise.
+[[nodiscard]] inline std::optional<value>
+shown_flat_register(const state_view& now, std::span<const std::string_view> path, type_id type) {
+    std::optional<value> out = now.objects.flat_register(path, type);
+    if (out && now.conflicts.rules().may_decide(path, type, 1)) out.reset();
+    return out;
+}
 // The types that readers see under one name. A read without a type takes the first.
 [[nodiscard]] std::vector<type_id> shown_types(const state_view& now,
                                                std::span<const std::string_view> path);

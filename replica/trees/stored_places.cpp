@@ -21,7 +21,7 @@ bool is_node(const scanned_object& one, const conflict_index& rules) {
 
 value places_of_node(const scanned_object& node, const conflict_index& rules) {
     std::optional<object> made;
-    return places_in(node.with([](std::string_view field) { return field == place_field; }, made),
+    return places_in(node.fields([](std::string_view field) { return field == place_field; }, made),
                      node.key(), rules);
 }
 
@@ -41,9 +41,9 @@ result<void> check_memory(std::string_view prefix, std::size_t nodes, const memo
 
 } // namespace
 
-value places_in(const object& map, std::string_view key, const conflict_index& rules) {
+value places_in(const map_view& map, std::string_view key, const conflict_index& rules) {
     std::optional<unreadable_object> failure; // a field of another type has no places
-    const stored_fields fields(&map, {&key, 1}, rules.rules().empty() ? nullptr : &rules, failure);
+    const stored_fields fields(map, {&key, 1}, rules.rules().empty() ? nullptr : &rules, failure);
     value made;
     const value* content = fields.value_of(place_field, {}, made);
     return content == nullptr ? value() : *content;

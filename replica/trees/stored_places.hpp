@@ -14,7 +14,8 @@
 namespace weft {
 
 // The places in a map, read as any string field is. Null if it has none.
-[[nodiscard]] value places_in(const object& map, std::string_view key, const conflict_index& rules);
+[[nodiscard]] value places_in(const map_view& map, std::string_view key,
+                              const conflict_index& rules);
 
 // How large an outline may get.
 struct outline_limits {

@@ -41,7 +41,7 @@ namespace weft {
                                                const object& there) {
     const bool is_record = type.kind == type_kind::map && path.size() == 1;
     return summary_of(now, path, type, there,
-                      is_record ? places_in(there, path[0], now.conflicts) : value());
+                      is_record ? places_in(&there, path[0], now.conflicts) : value());
 }
 
 } // namespace weft

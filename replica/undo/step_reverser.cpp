@@ -499,7 +499,7 @@ private:
                    if (node == nullptr || std::ranges::binary_search(made.children, child.first))
                        return false;
                    const std::vector<node_place> places =
-                       decode_places(places_in(*node, key, state.conflicts));
+                       decode_places(places_in(node, key, state.conflicts));
                    return !places.empty() && places.front().parent == path_[0].substr(child.second);
                }));
     }

@@ -11,6 +11,7 @@
 #include "simulator/host.hpp"
 #include "simulator/time.hpp"
 #include "tests/fuzz/targets.hpp"
+#include "tests/replica/state/built_both_ways.hpp"
 
 namespace weft::fuzz {
 namespace {
@@ -74,6 +75,14 @@ void run(byte_view data) {
     core state = fresh_core();
     if (!state.data.history.replay(shared_bytes(bytes(data.begin(), data.end())), wall_ms)) return;
     state.state().check_invariants();
+    tests::built_both_ways states;
+    std::span<operation> left = decoded.value()->operations;
+    for (const change_view& change : decoded.value()->changes) {
+        states.apply(left.first(change.operations.size()),
+                     {decoded.value()->header.origin, change.first}, change.stamp, {});
+        left = left.subspan(change.operations.size());
+    }
+    states.compare();
 }
 
 // What was opened and started is the same when it is opened again.

@@ -11,6 +11,7 @@
 #include "replica/api/finding_calls.cpp"
 #include "replica/api/frozen_state.cpp"
 #include "replica/api/handles.cpp"
+#include "replica/api/new_record.cpp"
 #include "replica/api/lifetime_token.cpp"
 #include "replica/api/link_progress.cpp"
 #include "replica/api/members.cpp"

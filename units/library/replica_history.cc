@@ -17,6 +17,7 @@
 #include "replica/history/local_budget.cpp"
 #include "replica/history/local_expiry.cpp"
 #include "replica/history/local_optionals.cpp"
+#include "replica/history/local_records.cpp"
 #include "replica/history/local_values.cpp"
 #include "replica/history/log_tail.cpp"
 #include "replica/history/marks.cpp"

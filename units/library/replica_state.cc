@@ -24,6 +24,7 @@
 #include "replica/state/expiry_index.cpp"
 #include "replica/state/field_index.cpp"
 #include "replica/state/field_value.cpp"
+#include "replica/state/flat/flat_builder.cpp"
 #include "replica/state/flat/flat_decoder.cpp"
 #include "replica/state/flat/flat_encoder.cpp"
 #include "replica/state/flat/flat_map.cpp"

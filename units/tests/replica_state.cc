@@ -3,6 +3,7 @@
 #include "tests/replica/state/conflicts_test.cpp"
 #include "tests/replica/state/device_text_test.cpp"
 #include "tests/replica/state/digest_ranges_test.cpp"
+#include "tests/replica/state/flat_builder_test.cpp"
 #include "tests/replica/state/flat_record_test.cpp"
 #include "tests/replica/state/flat_writes_test.cpp"
 #include "tests/replica/state/keyspace_test.cpp"

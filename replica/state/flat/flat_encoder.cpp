@@ -2,7 +2,7 @@
 #include "replica/state/field_value.hpp"
 #include "replica/state/flat/flat_dots.hpp"
 #include "replica/state/flat/flat_record.hpp"
-#include "replica/state/flat/limits.hpp"
+#include "replica/state/flat/table_writer.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -10,9 +10,7 @@
 namespace weft {
 namespace {
 
-// No cell takes less, with its end.
-constexpr std::size_t cell_bytes_min = 4;
-constexpr std::size_t cells_max = limits::flat_record_bytes_max / cell_bytes_min;
+constexpr std::size_t cell_bytes_min = limits::flat_record_bytes_max / limits::flat_cells_max;
 
 // Whether the object is too large for a cell, as far as that shows without a pass over it.
 bool exceeds_any_cell(const object& leaf) {
@@ -87,26 +85,6 @@ void find_oldest_write(const map_store& in, std::size_t& left, std::optional<sta
     }
 }
 
-class table_writer {
-public:
-    byte_writer cells;
-
-    void end_cell() { ends_.push_back(cells.size()); }
-    [[nodiscard]] bool is_too_large() const { return cells.size() > limits::flat_record_bytes_max; }
-    void write_to(byte_writer& out, std::size_t head) const {
-        auto u16 = [&out](std::size_t number) {
-            out.u8(static_cast<std::uint8_t>(number));
-            out.u8(static_cast<std::uint8_t>(number >> 8U));
-        };
-        u16(head);
-        std::ranges::for_each(ends_, u16);
-        out.raw(cells.view());
-    }
-
-private:
-    std::vector<std::size_t> ends_;
-};
-
 // Each function gives false if the record has no flat form.
 class flat_encoder {
 public:
@@ -129,20 +107,25 @@ private:
     }
 
     [[nodiscard]] bool write_map(byte_writer& out, const map_store& map) {
+        if (map.children().size() > 2 * limits::flat_fields_max) return false;
+        auto is_field = [](const child_entry& one) { // a list writes its objects
+            return one.key.type().kind != type_kind::list_objects;
+        };
+        const auto fields =
+            static_cast<std::size_t>(std::ranges::count_if(map.children(), is_field));
+        if (fields > limits::flat_fields_max) return false;
         flat_shape shape;
-        table_writer table;
+        table_writer table(out, fields);
         std::size_t entries = 0; // of `map`
         for (const child_entry& one : map.children()) {
-            if (one.key.type().kind == type_kind::list_objects) continue; // its list writes it
+            if (!is_field(one)) continue;
             const std::optional<cell_form> form = cell_form_of(one);
-            if (!form || shape.size() == limits::flat_fields_max) return false;
-            const std::size_t held = write_cell(table.cells, map, one, *form);
-            if (held == 0 || table.is_too_large()) return false;
+            const std::size_t held = form ? write_cell(out, map, one, *form) : 0;
+            if (!form || held == 0 || !table.end_cell()) return false;
             entries += held;
-            table.end_cell();
             shape.push_back({one.key, *form});
         }
-        table.write_to(out, numbers_->number_of(std::move(shape)));
+        table.set_head(numbers_->number_of(shape));
         return entries == map.children().size();
     }
 
@@ -169,23 +152,24 @@ private:
 
     [[nodiscard]] bool write_list(byte_writer& out, const sequence_store& list,
                                   const map_store& objects) {
-        table_writer table;
+        const std::size_t size = list.items().size().points;
+        if (size > limits::flat_cells_max) return false;
+        write_dot(out, {list.written().begin()->at, base_.stamp});
+        table_writer table(out, size);
+        table.set_head(size);
         std::size_t entries = 0; // of `objects`
         bool fits = true;
         list.items().for_each_shown(0, [&](item_id item, std::string_view, const value* element) {
             if (const child_entry* inner = object_of(item, *element, objects)) {
-                const std::size_t held = write_element(table.cells, objects, *inner);
+                const std::size_t held = write_element(out, objects, *inner);
                 entries += held;
                 fits = held > 0;
             } else {
-                table.cells.u8(0);
-                encode(table.cells, *element);
+                out.u8(0);
+                encode(out, *element);
             }
-            table.end_cell();
-            return fits = fits && !table.is_too_large();
+            return fits = fits && table.end_cell();
         });
-        write_dot(out, {list.written().begin()->at, base_.stamp});
-        table.write_to(out, list.items().size().points);
         return fits && entries == objects.children().size();
     }
 
@@ -219,7 +203,7 @@ private:
 
 std::optional<bytes> encode_flat(const map_store& fields, const expiry_store& moments,
                                  flat_tables::numbering& numbers) {
-    std::size_t left = cells_max;
+    std::size_t left = limits::flat_cells_max;
     std::optional<stamped_dot> oldest;
     find_oldest_write(fields, left, oldest);
     byte_writer out;

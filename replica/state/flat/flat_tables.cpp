@@ -20,12 +20,13 @@ std::size_t memory_of_shape(const flat_shape& shape) {
 
 // `fresh` has what is not `known`, and continues its numbers.
 template <class T>
-std::size_t number_among(const std::map<T, std::size_t>* known, std::vector<T>& fresh, T wanted) {
+std::size_t number_among(const std::map<T, std::size_t>* known, std::vector<T>& fresh,
+                         const T& wanted) {
     if (known != nullptr) {
         if (const auto found = known->find(wanted); found != known->end()) return found->second;
     }
     const auto at = static_cast<std::size_t>(std::ranges::find(fresh, wanted) - fresh.begin());
-    if (at == fresh.size()) fresh.push_back(std::move(wanted));
+    if (at == fresh.size()) fresh.push_back(wanted);
     return at + (known != nullptr ? known->size() : 0);
 }
 
@@ -37,8 +38,8 @@ std::uint64_t flat_tables::memory_bytes() const {
     return all_ ? all_->shapes_bytes + (all_->origins.size() * numbered_entry_bytes) : 0;
 }
 
-std::size_t flat_tables::numbering::number_of(flat_shape shape) {
-    return number_among(of_->all_ ? &of_->all_->shape_numbers : nullptr, shapes_, std::move(shape));
+std::size_t flat_tables::numbering::number_of(const flat_shape& shape) {
+    return number_among(of_->all_ ? &of_->all_->shape_numbers : nullptr, shapes_, shape);
 }
 
 std::size_t flat_tables::numbering::number_of(replica_id origin) {

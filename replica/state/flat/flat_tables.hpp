@@ -55,7 +55,7 @@ public:
     public:
         explicit numbering(flat_tables& of) : of_(&of) {}
         // The number that it has, or gets with `commit`.
-        [[nodiscard]] std::size_t number_of(flat_shape shape);
+        [[nodiscard]] std::size_t number_of(const flat_shape& shape);
         // The same for an origin.
         [[nodiscard]] std::size_t number_of(replica_id origin);
         // False, with nothing added, if the table of shapes would exceed its limits.

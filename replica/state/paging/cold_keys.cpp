@@ -212,15 +212,15 @@ bool cold_keys::purge(keyspace& of, block_purge& progress) {
     return progress.idle_calls > 1 + blocks / (purged_at_once * block_table::searched_per_block);
 }
 
-void cold_keys::count_operation() {
+void cold_keys::count_operations(std::size_t count) {
     if (table_.sink() != nullptr) table_.sink()->throw_if_failed();
-    work_ += operation_work;
+    work_ += count * operation_work;
     pins_.is_whole_stale = true;
 }
 
 void cold_keys::thaw_for(keyspace& of, const operation& op) {
     constexpr std::size_t dropped_at_once = 32;
-    count_operation();
+    count_operations(1);
     if (op.what == action::remove && op.path.size() == 1 && packs_keys()) {
         if (removed_.size() >= dropped_at_once) drop_removed(of);
         removed_.emplace(op.path[0]);

@@ -17,6 +17,7 @@
 //
 //   write    first *thaws* its key, which moves the whole key to the tree. Its packed form is then stale.
 //            Only a plain overwrite leaves a flat key flat
+//   build    makes a new key flat at once, if one change writes it whole: flat/flat_builder.hpp
 //   read     of a cold key decodes it into a keyspace of its own. That is *pinned* for the reader, and cached
 //            if the key is packed. A map_view reads a flat key in place
 //   walk     takes *windows*: stretches of the tree, or a few decoded keys
@@ -98,6 +99,7 @@ public:
                          const std::function<void(std::string_view)>& visit) const;
     [[nodiscard]] std::string_view keep_name(std::string_view key) const;
     void unpin();
+    [[nodiscard]] bool has_pins() const;
 
     // ---- flat_writes.cpp
 
@@ -105,6 +107,10 @@ public:
     // nothing changed, for all other operations, and if the record would grow beyond its limit.
     [[nodiscard]] bool overwrite(keyspace& of, const operation& op, const value& argument,
                                  const operation_seen& seen, hlc stamp, undo_log* undo);
+
+    // Adds an unknown key, whose weight includes that of its mark.
+    void add_built(keyspace& of, std::string_view key, byte_view content,
+                   const object_weight& weight, std::size_t operations);
 
     // ---- cold_keys.cpp
 
@@ -146,6 +152,7 @@ public:
     [[nodiscard]] const object_weight& weight() const { return weight_; }
     [[nodiscard]] const block_table& table() const { return table_; }
     [[nodiscard]] const flat_keys& flat() const { return flat_; }
+    [[nodiscard]] flat_tables& tables_to_grow() { return flat_.tables(); }
     // Grows with what a checkpoint would save: each unit is about a microsecond of a replay.
     [[nodiscard]] std::uint64_t work() const { return work_; }
     // The sizes of all keys that were ever thawed.
@@ -220,7 +227,8 @@ private:
     [[nodiscard]] std::uint64_t hot_bytes(const keyspace& of) const; // with the flat keys
     void set_staying(std::string_view key, usage& used, std::uint64_t size);
     [[nodiscard]] bool has_room_for_large(std::uint64_t slack_bytes) const;
-    void count_operation();
+    void count_operations(std::size_t count);
+    void unpin(std::string_view key);
     void end_growth(const keyspace& of);
     [[nodiscard]] std::uint64_t evictable_key_bytes(const keyspace& of) const;
     void review(keyspace& of, std::int64_t now_ms);

@@ -120,6 +120,7 @@ read_scope* cold_keys::scope_of(const keyspace& of) {
 
 // NOLINTBEGIN(bugprone-return-const-ref-from-parameter): `of` owns this object
 const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) const {
+    if (!packs_keys() && flat_.records().find(child_ref{key, {}}) == nullptr) return of;
     if (read_scope* scope = scope_of(of)) {
         const read_scope::pinned* last = scope->newest_;
         if (last == nullptr) return scope->pin(key, decoded(key));
@@ -127,7 +128,7 @@ const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) c
         const auto known = last->older.find(key);
         return known != last->older.end() ? *known->second : scope->pin(key, decoded(key));
     }
-    if ((!packs_keys() || is_written(key)) && !flat_.find(key)) return of;
+    if (is_written(key) && !flat_.find(key)) return of;
     const std::lock_guard hold(pins_.mutex);
     if (const auto known = pins_.keys.find(key); known != pins_.keys.end()) return *known->second;
     auto fresh = decoded(key, false);
@@ -361,6 +362,17 @@ void for_each_key_with_siblings(
 std::string_view cold_keys::keep_name(std::string_view key) const {
     const std::lock_guard hold(pins_.mutex);
     return *pins_.names.emplace(key).first;
+}
+
+bool cold_keys::has_pins() const {
+    const std::lock_guard hold(pins_.mutex);
+    return !pins_.keys.empty();
+}
+
+// Only the writer calls it.
+void cold_keys::unpin(std::string_view key) {
+    if (const auto pinned = pins_.keys.find(key); pinned != pins_.keys.end())
+        pins_.keys.erase(pinned);
 }
 
 void cold_keys::unpin() {

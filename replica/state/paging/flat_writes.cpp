@@ -1,5 +1,7 @@
-// How a write replaces a cell of a flat record. It merges nothing: whatever is not a plain overwrite is left
-// to the tree.
+// How operations make a flat record, or replace one of its cells. They merge nothing: all others are left to
+// the tree.
+#include "base/reserved_key.hpp"
+#include "replica/state/flat/flat_builder.hpp"
 #include "replica/state/flat/flat_dots.hpp"
 #include "replica/state/flat/limits.hpp"
 #include "replica/state/paging/cold_keys.hpp"
@@ -106,6 +108,59 @@ private:
 
 } // namespace
 
+bool keyspace::may_build(std::string_view key) const {
+    if (is_reserved(key)) return false;
+    if (cold_) return cold_->is_unknown(*this, key);
+    const auto at = root_.children().lower_bound(child_ref{key, before_all_types});
+    return at == root_.children().end() || at->key.name() != key;
+}
+
+std::vector<built_step> keyspace::build(std::span<const operation> all, const stamped_dot& first,
+                                        undo_log* undo) {
+    flat_builder record(all, first);
+    // The index of expiries takes note of the first mark.
+    if (!record.takes_all() || (record.never_expires() && !may_hold_expiries())) return {};
+    if (!cold_) cold_.reset(new cold_keys());
+    flat_tables::numbering numbers(cold_->tables_to_grow());
+    const std::optional<bytes> content = record.encode(numbers);
+    if (!content || !numbers.commit()) return {};
+
+    const std::span<const std::string_view> key = all.front().path.first(1);
+    object_weight weight = record.weight();
+    if (const std::optional<dot>& mark = record.never_expires())
+        weight.add(expiries_.weigh_moments(key[0], {type_kind::map}, {{*mark, never_ms}}));
+    cold_->add_built(*this, key[0], *content, weight, all.size());
+    had_documents_ = had_documents_ || record.is_document();
+    if (undo != nullptr) { // a rollback thaws the key, and empties it
+        undo->add(key, {type_kind::map});
+        undo->steps.back().before = object(map_store());
+        undo->add(key, {type_kind::expiry});
+        undo->steps.back().before = object(expiry_store());
+    }
+    return record.take_steps();
+}
+
+contested keyspace::pass(const operation& op, const built_step& step) {
+    if (op.what == action::insert && shown_.is_wanted) {
+        std::vector<shown_change>& changes = shown_.changes.emplace();
+        if (step.inserted > 0) changes.push_back({.inserted = step.inserted});
+    }
+    return step.where;
+}
+
+void cold_keys::add_built(keyspace& of, std::string_view key, byte_view content,
+                          const object_weight& weight, std::size_t operations) {
+    count_operations(operations);
+    end_growth(of);
+    unpin(key);
+    flat_.add(key, content, weight.state_bytes);
+    for (object_weight* sum : {&of.weight_, &weight_, &flat_weight_}) sum->add(weight);
+    ++of.cold_objects_;
+    of.root_.add_kinds(1U << static_cast<unsigned>(type_kind::map));
+    for (field_index& one : of.indexes_)
+        one.replace(key, {}, map_view(flat_map(content, flat_.tables())));
+}
+
 bool cold_keys::overwrite(keyspace& of, const operation& op, const value& argument,
                           const operation_seen& seen, hlc stamp, undo_log* undo) {
     const std::string_view key = op.path[0];
@@ -119,12 +174,11 @@ bool cold_keys::overwrite(keyspace& of, const operation& op, const value& argume
         !edit.write(op, argument, seen, stamp) || !edit.numbers.commit())
         return false;
 
-    count_operation();
+    count_operations(1);
     end_growth(of);
     if (packs_keys())
         written_.find_or_insert(child_ref{key, {}}, [] { return usage(); }).is_recent = true;
-    if (const auto pinned = pins_.keys.find(key); pinned != pins_.keys.end())
-        pins_.keys.erase(pinned);
+    unpin(key);
     for (field_index& one : of.indexes_) {
         if (!same_name(one.field(), op.path[1])) continue;
         one.replace(key, map_view(flat_map(old->content(), flat_.tables())),
