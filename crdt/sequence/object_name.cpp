@@ -14,10 +14,10 @@ constexpr std::size_t name_author_digits = 9; // of 6 bits each
 constexpr std::size_t name_clock_at = 2 + name_author_digits;
 constexpr std::size_t name_clock_digits_max = 6; // of 32 bits
 
-void add_digits(std::string& out, std::uint64_t number, std::size_t digits_min) {
-    std::size_t first = out.size();
-    for (; number > 0 || out.size() - first < digits_min; number /= name_digits.size())
-        out += name_digits[number % name_digits.size()];
+char* add_digits(char* out, std::uint64_t number, std::size_t digits_min) {
+    for (const char* end = out + digits_min; number > 0 || out < end; number /= name_digits.size())
+        *out++ = name_digits[number % name_digits.size()];
+    return out;
 }
 
 // The value of each character as a digit; name_digits.size() for other characters.
@@ -44,10 +44,11 @@ std::uint64_t number_of_digits(std::string_view digits) {
 
 std::string object_name(std::uint8_t type, item_id first) {
     WEFT_CHECK(type <= 'z' - type_base);
-    std::string out{detail::object_name_lead, static_cast<char>(type_base + type)};
-    add_digits(out, static_cast<std::uint64_t>(first.author), name_author_digits);
-    add_digits(out, first.clock, 1);
-    return out;
+    constexpr std::size_t digits_max = 11; // of 64 bits
+    std::array<char, 2 + (2 * digits_max)> out{detail::object_name_lead,
+                                               static_cast<char>(type_base + type)};
+    char* end = add_digits(&out[2], static_cast<std::uint64_t>(first.author), name_author_digits);
+    return {out.data(), add_digits(end, first.clock, 1)};
 }
 
 bool detail::has_object_name_digits(std::string_view name) {
@@ -66,7 +67,7 @@ std::uint8_t type_in_object_name(std::string_view name) {
     return static_cast<std::uint8_t>(name[1] - type_base);
 }
 
-item_id item_in_object_name(std::string_view name) {
+[[gnu::flatten]] item_id item_in_object_name(std::string_view name) {
     WEFT_CHECK(is_object_name(name));
     return {author_id{number_of_digits(name.substr(2, name_author_digits))},
             number_of_digits(name.substr(name_clock_at))};

@@ -24,6 +24,7 @@ void subtract(words& from, const words& part) {
 
 std::uint64_t hash_of(const value& content) {
     byte_writer out;
+    out.reserve(16 + content.content_bytes());
     encode(out, content);
     return XXH3_64bits(out.view().data(), out.size());
 }

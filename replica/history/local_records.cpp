@@ -9,7 +9,7 @@ namespace weft {
 namespace {
 
 // More than the operations take in a run. Nothing if a name or value is not valid, or needs more care.
-std::optional<std::size_t> run_bytes_if_plain(std::span<const operation> all) {
+[[gnu::flatten]] std::optional<std::size_t> run_bytes_if_plain(std::span<const operation> all) {
     constexpr std::size_t beside_content = 16; // of a name or an operation
     std::size_t out = 0;
     std::span<const std::string_view> last;

@@ -57,9 +57,9 @@ bool map_view::has(const child_ref& child) const {
 // A flat map has at most one live field of a name, because a clash keeps its key in the tree.
 field_view map_view::find(std::string_view name, type_id preferred) const {
     if (flat_) {
-        for (const flat_field& one : flat_.fields_from(name)) {
-            if (!same_name(one.key.name(), name)) break;
-            if (const field_view out(*this, one); out.lives()) return out;
+        for (const flat_field* one = flat_.next_named(name, nullptr); one != nullptr;
+             one = flat_.next_named(name, one)) {
+            if (const field_view out(*this, *one); out.lives()) return out;
         }
     }
     if (tree_ == nullptr) return {};
@@ -74,6 +74,21 @@ field_view map_view::find(std::string_view name, type_id preferred) const {
     return {};
 }
 
+[[gnu::flatten]] const value* map_view::plain_value(std::string_view name, value& made) const {
+    const child_ref wanted{name, {type_kind::lww_register}};
+    if (flat_) {
+        const flat_field* field = flat_.find(wanted);
+        if (field == nullptr || field->form != cell_form::write) return nullptr;
+        return &(made = flat_map::value_in(flat_.cell(*field)));
+    }
+    const object* there = tree_ == nullptr ? nullptr : tree_->children().find(wanted);
+    const auto* writes =
+        there == nullptr ? nullptr : std::get_if<register_store<value>>(&there->data());
+    if (writes == nullptr || writes->size() != 1) return nullptr;
+    const value& content = writes->begin()->payload.content;
+    return is_present(content) ? &content : nullptr;
+}
+
 void map_view::for_each(const std::function<void(const field_view&)>& visit) const {
     auto visit_live = [&](const auto& all) {
         for (const auto& one : all) {
@@ -84,7 +99,7 @@ void map_view::for_each(const std::function<void(const field_view&)>& visit) con
     if (tree_ != nullptr) visit_live(tree_->children());
 }
 
-bool map_view::for_each_flat_element(
+[[gnu::flatten]] bool map_view::for_each_flat_element(
     const field_view& list,
     const std::function<void(item_id, const flat_map&, std::size_t)>& visit) const {
     if (!list.is_flat() || list.field_->form != cell_form::list) return false;

@@ -84,6 +84,9 @@ public:
 
     // The live field of that name; of several types, preferably that one.
     [[nodiscard]] field_view find(std::string_view name, type_id preferred = {}) const;
+    // The quick way to the usual field: a last-writer-wins register with one value, and no increments. The
+    // result lies in the state or in `made`. Null for any other field, or none.
+    [[nodiscard]] const value* plain_value(std::string_view name, value& made) const;
     // Visits the live fields in order.
     void for_each(const std::function<void(const field_view&)>& visit) const;
     // If the field is a flat list of maps, visits them with their items. Else it gives false, perhaps after

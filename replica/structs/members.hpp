@@ -203,14 +203,16 @@ bool read_field(const stored_fields& from, std::string_view name, former_fields 
         return !into.empty();
     } else if constexpr (list_member<T>) {
         into.clear();
-        for (const stored_fields& one : from.list(name)) {
+        const std::vector<stored_fields> all = from.list(name);
+        into.reserve(all.size());
+        for (const stored_fields& one : all) {
             if (one.was_moved() && struct_codec::lacks_key<typename T::value_type>(one)) {
                 one.leave_out();
             } else {
                 struct_codec::read_map(one, into.emplace_back());
             }
         }
-        return static_cast<bool>(from.find(name));
+        return !all.empty() || from.find(name);
     } else {
         return false;
     }
@@ -330,7 +332,8 @@ void describe_field(const T& content, member_tree& out) {
         for (const auto& one : content) struct_codec::describe_field(one, out.parts.emplace_back());
     } else if constexpr (list_member<T>) {
         out.what = member_tree::form::list;
-        for (const auto& one : content) out.parts.push_back(struct_codec::tree_of(one));
+        out.parts.reserve(content.size());
+        for (const auto& one : content) struct_codec::describe_map(one, out.parts.emplace_back());
         out.read_element = &read_tree<typename T::value_type>;
     } else {
         out.is_absent = true; // std::monostate

@@ -14,7 +14,8 @@ bool is_field_name(std::string_view name) { return container_of(name).kind == ty
 
 } // namespace
 
-flat_builder::flat_builder(std::span<const operation> all, const stamped_dot& first)
+[[gnu::flatten]] flat_builder::flat_builder(std::span<const operation> all,
+                                            const stamped_dot& first)
     : all_(all), base_(first), last_path_(all.front().path.first(1)) {
     if (all.size() > limits::flat_cells_max) return;
     nodes_.reserve(2 * all.size());
@@ -76,7 +77,10 @@ bool flat_builder::add_list(const operation& op, built_step& step) {
 
 // Finds or adds that map, which becomes `last_map_`.
 bool flat_builder::enter(std::span<const std::string_view> map, built_step& step) {
-    if (std::ranges::equal(map, last_path_, same_name)) return true;
+    auto is_same = [](std::string_view a, std::string_view b) { // mostly they share their bytes
+        return a.size() == b.size() && (a.data() == b.data() || same_name(a, b));
+    };
+    if (std::ranges::equal(map.subspan(1), last_path_.subspan(1), is_same)) return true;
     last_path_ = map;
     last_map_ = 0;
     for (std::size_t depth = 1; depth < map.size(); ++depth) {
@@ -102,6 +106,7 @@ bool flat_builder::enter(std::span<const std::string_view> map, built_step& step
 flat_builder::number flat_builder::add_child(number to, const node& child) {
     const auto out = static_cast<number>(nodes_.size());
     nodes_.push_back(child);
+    nodes_.back().head = first_bytes(child.name);
     nodes_.back().next = std::exchange(nodes_[to].first_child, out);
     return out;
 }
@@ -122,13 +127,16 @@ bool flat_builder::write_map(const node& map, const path_hash& here) {
     for (number child = map.first_child; child != 0; child = nodes_[child].next)
         fields.push_back(&nodes_[child]);
     if (fields.size() > limits::flat_fields_max) return false;
-    std::ranges::sort(
-        fields, [](const node* a, const node* b) { return compare_names(a->name, b->name) < 0; });
+    std::ranges::sort(fields, [](const node* a, const node* b) {
+        return a->head != b->head ? a->head < b->head : a->name < b->name;
+    });
     shape_.clear();
     shape_.reserve(fields.size());
     for (const node* one : fields) {
-        if (!shape_.empty() && same_name(shape_.back().key.name(), one->name)) return false;
-        shape_.push_back({child_key({one->name, one->type}), one->form});
+        if (!shape_.empty() && shape_.back().head == one->head &&
+            shape_.back().key.name() == one->name)
+            return false;
+        shape_.emplace_back(child_key({one->name, one->type}), one->form, one->head);
     }
     table_writer table(out_, fields.size());
     table.set_head(numbers_->number_of(shape_));

@@ -40,6 +40,7 @@ private:
         number made_by = 0; // the index of an operation; of a list, that in `lists_`
         number first_child = 0;
         number next = 0;
+        std::uint64_t head = 0; // as in flat_field
     };
     struct list {
         insertion what;

@@ -19,7 +19,7 @@ byte_view behind_dot(byte_view in) {
 
 } // namespace
 
-flat_map::flat_map(byte_view record, const flat_tables& tables)
+[[gnu::flatten]] flat_map::flat_map(byte_view record, const flat_tables& tables)
     : tables_(&tables), record_(record) {
     const byte_view mark = behind_varints(record, 2).subspan(sizeof(hlc));
     *this = map_in(mark[0] == std::byte{0} ? mark.subspan(1) : behind_dot(mark.subspan(1)));
@@ -32,19 +32,25 @@ flat_map flat_map::map_in(byte_view cell) const {
     return out;
 }
 
-[[gnu::flatten]] std::span<const flat_field> flat_map::fields_from(std::string_view name) const {
-    return {std::ranges::partition_point(
-                *shape_,
-                [name](const flat_field& one) { return compare_names(one.key.name(), name) < 0; }),
-            shape_->end()};
-}
-
-const flat_field* flat_map::find(const child_ref& name) const {
-    for (const flat_field& one : fields_from(name.name)) {
-        if (!same_name(one.key.name(), name.name)) break;
-        if (one.key.type() == name.type) return &one;
+[[gnu::flatten]] const flat_field* flat_map::next_named(std::string_view name,
+                                                        const flat_field* after) const {
+    const std::uint64_t head = first_bytes(name);
+    const flat_field* const end = std::to_address(shape_->end());
+    for (const flat_field* at =
+             after != nullptr
+                 ? after + 1
+                 : std::ranges::lower_bound(shape_->data(), end, head, {}, &flat_field::head);
+         at != end && at->head == head; ++at) {
+        const std::string_view there = at->key.name();
+        if (there.size() == name.size() && (name.size() <= sizeof head || there == name)) return at;
     }
     return nullptr;
+}
+
+[[gnu::flatten]] const flat_field* flat_map::find(const child_ref& name) const {
+    const flat_field* out = next_named(name.name, nullptr);
+    while (out != nullptr && out->key.type() != name.type) out = next_named(name.name, out);
+    return out;
 }
 
 std::optional<flat_cell> flat_map::locate(std::span<const std::string_view> path, type_id type,
@@ -86,8 +92,8 @@ value flat_map::value_in(byte_view write) {
         const value lent = value::lent(kind, behind_varints(content.subspan(1), 1));
         return value(lent); // a copy owns its content
     }
-    byte_reader in(content);
-    return decode_value(in);
+    byte_reader in(content.subspan(kind == value_kind::integer ? 1 : 0));
+    return kind == value_kind::integer ? value(in.zigzag()) : decode_value(in);
 }
 
 stamped_dot flat_map::base() const {

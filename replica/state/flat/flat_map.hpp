@@ -52,8 +52,9 @@ public:
     explicit operator bool() const { return shape_ != nullptr; }
     // In the order of their names. The functions below take one of these.
     [[nodiscard]] std::span<const flat_field> fields() const { return *shape_; }
-    // Those from that name on.
-    [[nodiscard]] std::span<const flat_field> fields_from(std::string_view name) const;
+    // The first one with that name, or the next one after another. Null if there is none.
+    [[nodiscard]] const flat_field* next_named(std::string_view name,
+                                               const flat_field* after) const;
     // Null if the map has no such field.
     [[nodiscard]] const flat_field* find(const child_ref& name) const;
     // The bytes of a field.

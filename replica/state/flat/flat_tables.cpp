@@ -3,6 +3,8 @@
 #include "replica/state/flat/limits.hpp"
 
 #include <algorithm>
+#include <ranges>
+#include <tuple>
 #include <utility>
 
 namespace weft {
@@ -19,8 +21,8 @@ std::size_t memory_of_shape(const flat_shape& shape) {
 }
 
 // `fresh` has what is not `known`, and continues its numbers.
-template <class T>
-std::size_t number_among(const std::map<T, std::size_t>* known, std::vector<T>& fresh,
+template <class T, class Less>
+std::size_t number_among(const std::map<T, std::size_t, Less>* known, std::vector<T>& fresh,
                          const T& wanted) {
     if (known != nullptr) {
         if (const auto found = known->find(wanted); found != known->end()) return found->second;
@@ -31,6 +33,19 @@ std::size_t number_among(const std::map<T, std::size_t>* known, std::vector<T>& 
 }
 
 } // namespace
+
+[[gnu::flatten]] bool flat_shape_less::operator()(const flat_shape& a, const flat_shape& b) const {
+    if (a.size() != b.size()) return a.size() < b.size();
+    auto traits = [](const flat_field& of) {
+        return std::tuple(of.head, of.key.name().size(), of.key.type(), of.form);
+    };
+    for (const auto& [one, other] : std::views::zip(a, b)) {
+        if (traits(one) != traits(other)) return traits(one) < traits(other);
+        if (one.key.name().size() > sizeof one.head && one.key.name() != other.key.name())
+            return one.key.name() < other.key.name();
+    }
+    return false;
+}
 
 void flat_tables::shared_entries::destroy() noexcept { delete this; }
 

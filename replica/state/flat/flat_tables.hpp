@@ -22,14 +22,17 @@ enum class cell_form : std::uint8_t {
 struct flat_field {
     child_key key;
     cell_form form;
+    std::uint64_t head = first_bytes(key.name()); // it decides most comparisons of names
 
     bool operator==(const flat_field&) const = default;
-    bool operator<(const flat_field& other) const {
-        return key == other.key ? form < other.form : child_less()(key, other.key);
-    }
 };
 // The fields of a map, in their order. All maps with these fields share it.
 using flat_shape = std::vector<flat_field>;
+
+// Some order of shapes, for their table.
+struct flat_shape_less {
+    [[nodiscard]] bool operator()(const flat_shape& a, const flat_shape& b) const;
+};
 
 // The shapes and replica ids that the flat records of one keyspace name by numbers. The tables only grow.
 // Copies are O(1) and independent.
@@ -70,7 +73,7 @@ public:
 private:
     struct entries {
         std::vector<flat_shape> shapes;
-        std::map<flat_shape, std::size_t> shape_numbers;
+        std::map<flat_shape, std::size_t, flat_shape_less> shape_numbers;
         std::size_t shapes_bytes = 0;
         std::vector<replica_id> origins; // no more than a version vector has
         std::map<replica_id, std::size_t> origin_numbers;
