@@ -138,6 +138,12 @@ result<type_id> untyped_handle::choose(const store_access& from, taking_kinds ta
     path_names path = parts;
     result<type_id> out = type_id{};
     auto was_read = from.read([&](const state_view& now) {
+        // A register in a flat record is alone under its name.
+        if (const auto flat = now.objects.flat_register(path, {});
+            flat && !flat->is_absent() && std::ranges::contains(taking, type_kind::lww_register)) {
+            out = asked_.value_or(type_id{});
+            return;
+        }
         auto above = map_around(now, path);
         if (!above) {
             out = fail(above.error());

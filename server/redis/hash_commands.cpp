@@ -7,9 +7,23 @@
 namespace weft {
 namespace {
 
+// As shown_flat_register; nothing also where the hash lacks such a register.
+std::optional<value> flat_field_at(redis_database& in, std::string_view key,
+                                   std::string_view name) {
+    std::optional<value> out = shown_flat_register(in.state(), std::array{key, name}, {});
+    if (out && out->is_absent()) out.reset();
+    return out;
+}
+
 // The content of a field. It is valid until the next write.
 struct found_field {
-    found_field(redis_database& in, std::string_view key, std::string_view name) {
+    // Without `needs_entry`, `there` may stay null.
+    found_field(redis_database& in, std::string_view key, std::string_view name,
+                bool needs_entry = false) {
+        if (auto flat = needs_entry ? std::nullopt : flat_field_at(in, key, name)) {
+            content = &(made = std::move(*flat));
+            return;
+        }
         const child_entry* hash = in.find_as(key, redis_type::hash);
         there = hash == nullptr ? nullptr
                                 : first_shown(hash->value.as<map_store>(), {&key, 1}, name,
@@ -53,8 +67,9 @@ std::size_t put_fields(redis_call& c) {
     std::size_t added = 0;
     for (std::size_t at = 2; at < c.size(); at += 2) {
         std::string_view name = c.field(at);
-        const child_entry* there = field_at(c.db(), key, name);
-        added += there == nullptr ? 1 : 0;
+        const bool is_flat = flat_field_at(c.db(), key, name).has_value();
+        const child_entry* there = is_flat ? nullptr : field_at(c.db(), key, name);
+        added += !is_flat && there == nullptr ? 1 : 0;
         c.db().put({key, name}, there, c.content(at + 1));
     }
     return added;
@@ -100,7 +115,7 @@ void list_fields(redis_call& c) {
 
 void add_to_field(redis_call& c) {
     std::int64_t by = c.integer(3);
-    found_field now(c.db(), c.key(1), c.field(2));
+    found_field now(c.db(), c.key(1), c.field(2), true);
     add_integer(c, {c.key(1), c.field(2)}, now.there, now.content, by,
                 "hash value is not an integer");
 }
@@ -109,7 +124,7 @@ void add_fraction_to_field(redis_call& c) {
     auto by = long_real_in(c.args[3]);
     if (!by) refuse("value is not a valid float");
     if (std::isinf(*by)) refuse("value is NaN or Infinity");
-    found_field now(c.db(), c.key(1), c.field(2));
+    found_field now(c.db(), c.key(1), c.field(2), true);
     add_real(c, {c.key(1), c.field(2)}, now.there, now.content, *by, "hash value is not a float");
 }
 

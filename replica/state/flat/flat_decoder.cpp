@@ -1,5 +1,6 @@
 // How a flat record becomes a tree.
 #include "base/check.hpp"
+#include "replica/state/field_value.hpp"
 #include "replica/state/flat/flat_dots.hpp"
 #include "replica/state/flat/flat_record.hpp"
 #include "replica/state/part_codec.hpp"
@@ -92,8 +93,10 @@ public:
 
 private:
     static void add(map_store& into, const child_ref& name, object content) {
-        object& there = into.find_or_insert(name);
-        there = std::move(content);
+        const child_entry* last = into.children().last();
+        const bool is_behind = last == nullptr || child_less()(last->key, name);
+        object& there = is_behind ? into.append(name, std::move(content))
+                                  : (into.find_or_insert(name) = std::move(content));
         into.settle(name, there, false);
     }
 

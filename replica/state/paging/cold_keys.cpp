@@ -266,8 +266,10 @@ void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
 bool cold_keys::thaw_flat(keyspace& of, std::string_view key) {
     const std::optional<packed_key> flat = flat_.find(key);
     if (!flat) return false;
-    keyspace one;
-    decode(*flat, one);
+    const auto pinned = pins_.keys.find(key); // many writers have just read the key
+    keyspace fresh;
+    if (pinned == pins_.keys.end()) decode(*flat, fresh);
+    const keyspace& one = pinned == pins_.keys.end() ? fresh : *pinned->second;
     const std::string name(key); // `key` may lie in the entry that goes
     const packed_key counted{.key = name, .state_bytes = flat->state_bytes};
     thawed_bytes_ += counted.state_bytes;
@@ -289,6 +291,7 @@ bool cold_keys::flatten(keyspace& of, const std::string& key) {
         *used = {};
     }
     const object_weight weight = take_out(of, key, weigh_entry(*entries.at)).first;
+    unpin(key); // that is of an older form
     flat_.add(key, *content, weight.state_bytes);
     flat_weight_.add(weight);
     ++of.cold_objects_;
