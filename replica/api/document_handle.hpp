@@ -34,9 +34,11 @@ public:
             return create_document(all, path_);
         });
     }
+    // NOLINTBEGIN(bugprone-derived-method-shadowing-base-method): a map's handle knows no documents
     [[nodiscard]] result<bool> exists() const; // a plain map of that key does not count
     // Always remove_wins_map, although the object is stored as a map.
     [[nodiscard]] type_id type() const { return {type_kind::remove_wins_map}; }
+    // NOLINTEND(bugprone-derived-method-shadowing-base-method)
 
 private:
     result<void> put_document(const member_tree& content);

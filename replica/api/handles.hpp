@@ -252,6 +252,7 @@ public:
     // The rights of each replica, as far as they are known here. This replica is listed under its newest id.
     [[nodiscard]] result<std::map<replica_id, std::uint64_t>> all_rights() const;
 
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method)
     result<void> remove() = delete;
 
 private:

@@ -140,7 +140,7 @@ result<type_id> untyped_handle::choose(const store_access& from, taking_kinds ta
     auto was_read = from.read([&](const state_view& now) {
         // A register in a flat record is alone under its name.
         if (const auto flat = now.objects.flat_register(path, {});
-            flat && !flat->is_absent() && std::ranges::contains(taking, type_kind::lww_register)) {
+            flat && !flat->is_absent() && std::ranges::count(taking, type_kind::lww_register) > 0) {
             out = asked_.value_or(type_id{});
             return;
         }

@@ -178,7 +178,7 @@ result<void> local_changes::remove_seen(std::string_view key) {
         if (!field.value.live() &&
             (!is_container(field.key.type().kind) || dots_of(field.value).empty()))
             continue;
-        operation removal = operation_at(path, {}, action::remove);
+        operation removal = operation_at(path, field.key.type().kind, action::remove);
         removal.type = field.key.type();
         if (auto done = apply(std::move(removal)); !done) return done;
     }

@@ -150,7 +150,7 @@ std::optional<replica_id> device_intake::take_some(session& s, inflow& from) {
 // A device cannot know which keys a member has packed. So this time counts for its rate, but never shuts it
 // out.
 std::int64_t device_intake::thaw_keys(const session& s, const shared_bytes& run) {
-    if (!history_.objects().is_paged()) return 0;
+    if (!history_.objects().packs_keys()) return 0;
     const auto header = read_run_header(run.view);
     if (!header || header->first != history_.applied().at(header->origin) + 1 ||
         header->raw_bytes > limits::device_run_bytes_max ||

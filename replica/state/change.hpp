@@ -46,7 +46,8 @@ struct operation_extra {
     bounded_spec spec;
     replica_id to{};
     counter_store rows;
-    std::string who;         // resolve: the person who settles the conflict
+    std::string who; // resolve: the person who settles the conflict
+    // NOLINTNEXTLINE(bugprone-invalid-enum-default-initialization): none without a settlement
     conflict_kind settles{}; // resolve: the kind of that conflict
 };
 
@@ -54,6 +55,7 @@ struct operation_extra {
 struct operation {
     std::span<const std::string_view> path; // the key, then fields of maps
     type_id type;                           // of the object at the path
+    // NOLINTNEXTLINE(bugprone-invalid-enum-default-initialization): none until it is set
     action what{};
     // The writer takes the key for a remove_wins_map. A caller sets this to have the operation refused if the
     // key is none.

@@ -91,7 +91,8 @@ bool flat_builder::enter(std::span<const std::string_view> map, built_step& step
         if (child == 0) child = add_child(last_map_, {name, built_map_type, cell_form::map});
         last_map_ = child;
         if (nodes_[child].form == cell_form::map) continue;
-        if (nodes_[child].form != cell_form::list || ++depth == map.size() ||
+        ++depth; // to the element
+        if (nodes_[child].form != cell_form::list || depth == map.size() ||
             !is_object_name(map[depth]))
             return false;
         const std::uint64_t position = item_in_object_name(map[depth]).clock;

@@ -3,7 +3,6 @@
 #include "replica/state/flat/limits.hpp"
 
 #include <algorithm>
-#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -39,7 +38,9 @@ std::size_t number_among(const std::map<T, std::size_t, Less>* known, std::vecto
     auto traits = [](const flat_field& of) {
         return std::tuple(of.head, of.key.name().size(), of.key.type(), of.form);
     };
-    for (const auto& [one, other] : std::views::zip(a, b)) {
+    for (std::size_t at = 0; at < a.size(); ++at) {
+        const flat_field& one = a[at];
+        const flat_field& other = b[at];
         if (traits(one) != traits(other)) return traits(one) < traits(other);
         if (one.key.name().size() > sizeof one.head && one.key.name() != other.key.name())
             return one.key.name() < other.key.name();
@@ -61,13 +62,14 @@ std::size_t flat_tables::numbering::number_of(replica_id origin) {
     return number_among(of_->all_ ? &of_->all_->origin_numbers : nullptr, origins_, origin);
 }
 
-bool flat_tables::numbering::commit() {
+bool flat_tables::numbering::commit(std::uint64_t bytes_max) {
     if (shapes_.empty() && origins_.empty()) return true;
     counted_pointer<shared_entries>& all = of_->all_;
     std::size_t shapes_bytes = all ? all->shapes_bytes : 0;
     for (const flat_shape& one : shapes_) shapes_bytes += memory_of_shape(one);
     if (of_->shapes() + shapes_.size() > limits::flat_shapes_max ||
-        shapes_bytes > limits::flat_shapes_bytes_max)
+        shapes_bytes > limits::flat_shapes_bytes_max ||
+        (!shapes_.empty() && shapes_bytes > bytes_max))
         return false;
 
     if (!all || all.shared()) {

@@ -61,8 +61,8 @@ public:
         [[nodiscard]] std::size_t number_of(const flat_shape& shape);
         // The same for an origin.
         [[nodiscard]] std::size_t number_of(replica_id origin);
-        // False, with nothing added, if the table of shapes would exceed its limits.
-        [[nodiscard]] bool commit();
+        // False, with nothing added, if the shapes would exceed their limits, or grow beyond `bytes_max`.
+        [[nodiscard]] bool commit(std::uint64_t bytes_max = UINT64_MAX);
 
     private:
         flat_tables* of_;

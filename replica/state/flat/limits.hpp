@@ -11,5 +11,7 @@ inline constexpr std::size_t flat_cells_max = flat_record_bytes_max / 4;
 // Of one area. Dictionaries and devices can bring any number of shapes.
 inline constexpr std::size_t flat_shapes_max = 4'096;
 inline constexpr std::size_t flat_shapes_bytes_max = 4U << 20U;
+// A new record brings a new shape only while shapes take less than this and an eighth of the flat records.
+inline constexpr std::size_t flat_shapes_free_bytes = 64U << 10U;
 
 } // namespace weft::limits

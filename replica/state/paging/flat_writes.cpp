@@ -123,7 +123,9 @@ std::vector<built_step> keyspace::build(std::span<const operation> all, const st
     if (!cold_) cold_.reset(new cold_keys());
     flat_tables::numbering numbers(cold_->tables_to_grow());
     const std::optional<bytes> content = record.encode(numbers);
-    if (!content || !numbers.commit()) return {};
+    if (!content ||
+        !numbers.commit(limits::flat_shapes_free_bytes + (cold_->flat().memory_bytes() / 8)))
+        return {};
 
     const std::span<const std::string_view> key = all.front().path.first(1);
     object_weight weight = record.weight();

@@ -3,7 +3,6 @@
 #include "bench/support/orders.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
 #include "include/weft/weft.hpp"
-#include "replica/state/change_codec.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/undo_log.hpp"
 #include "simulator/simulation.hpp"
@@ -11,7 +10,7 @@
 #include "tests/set_variable.hpp"
 
 #include <boost/test/unit_test.hpp>
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include <deque>
 #include <unordered_map>
@@ -221,8 +220,8 @@ BOOST_AUTO_TEST_SUITE(flat_builder_takes)
 
 BOOST_AUTO_TEST_CASE(seeded_changes_give_the_states_and_reports_of_the_tree) {
     std::size_t built = 0;
-    constexpr std::size_t rounds = 40;
-    constexpr std::size_t records = 100;
+    constexpr std::size_t rounds = 80;
+    constexpr std::size_t records = 50;
     for (std::uint64_t seed = 1; seed <= rounds; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         random_generator dice(seed);
@@ -272,6 +271,23 @@ BOOST_AUTO_TEST_CASE(a_put_in_one_call_has_the_same_runs_refusals_and_events) {
         BOOST_TEST(std::ranges::min(flat.flat_keys) > 40U);
         BOOST_TEST(std::ranges::max(trees.flat_keys) == 0U);
     }
+}
+
+BOOST_AUTO_TEST_CASE(dictionaries_with_keys_of_their_own_take_little_more_room_than_as_trees) {
+    auto records_that_fit = [](const std::optional<std::string>& mode) {
+        const tests::set_variable flat("WEFT_FLAT_RECORDS", mode);
+        sim::simulation world({});
+        sim::host& a =
+            world.add({.name = "a", .memory_bytes_max = 2'000'000, .cache_bytes = unlimited_cache});
+        a.start().value();
+        for (std::size_t out = 0;; ++out) {
+            customer_file one;
+            for (int at = 0; at < 8; ++at) one.points[fmt::format("{:030}-{}", out, at)] = at;
+            if (!a->map(std::to_string(out)).put(one)) return out;
+            world.run_ms(1);
+        }
+    };
+    BOOST_TEST(records_that_fit("new") > records_that_fit(std::nullopt) * 9 / 10);
 }
 
 BOOST_AUTO_TEST_CASE(a_replay_makes_flat_records) {
