@@ -406,11 +406,12 @@ BOOST_FIXTURE_TEST_CASE(two_threads_read_the_fields_of_one_packed_object, many_j
     std::vector<frozen_object> all;
     for (frozen_object one : a->freeze().value().objects("j:")) all.push_back(std::move(one));
     auto read_all = [&all] {
-        std::vector<const value*> out;
+        std::vector<std::pair<const value*, value>> out; // a flat record gives a copy
         for (const frozen_object& one : all) {
             one.with_fields([&](const stored_fields& fields) {
-                value unused;
-                out.push_back(fields.value_of("due", {}, unused));
+                value made;
+                const value* due = fields.value_of("due", {}, made);
+                out.emplace_back(fields.find("due").is_flat() ? nullptr : due, made);
             });
         }
         return out;

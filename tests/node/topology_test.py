@@ -253,7 +253,7 @@ class Live(Case):
         here = self.damaged_behind_a_relay("--join")
         eventually("the rest", lambda: "there: equal in 2 areas" in here.weft("verify").out)
         done = here.weft("verify")
-        self.assertEqual((done.returncode, "there, area a: not compared" in done.out), (NO_NODE, True))
+        self.assertEqual((done.returncode, "there, area a: not compared" in done.out), (NO_NODE, True), done.out)
 
     def test_a_member_is_changed_and_removed(self):
         nodes = self.cluster("a", "b", "c")
