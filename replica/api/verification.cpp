@@ -3,6 +3,7 @@
 #include "replica/api/member_loop.hpp"
 #include "replica/api/relayed_members.hpp"
 #include "replica/links/limits.hpp"
+#include "replica/links/stopped_area.hpp"
 #include "replica/member/local_member.hpp"
 
 #include <algorithm>
@@ -71,7 +72,8 @@ void note_reached(driver& engine, verify_plan& plan, const std::vector<std::stri
         const error* why =
             found == asked.answers.end() || found->second ? nullptr : &found->second.error();
         const bool has_answered =
-            found != asked.answers.end() && (why == nullptr || why->code != errc::unreachable);
+            found != asked.answers.end() &&
+            (why == nullptr || why->code != errc::unreachable || has_stopped_at(name, *why));
         if (why != nullptr &&
             (why->code == errc::not_held || why->detail.ends_with(no_way_to(name).detail)))
             continue;

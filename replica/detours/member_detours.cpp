@@ -3,6 +3,7 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/links/stopped_area.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -162,8 +163,7 @@ result<void> member_detours::admit(const detour_open& asked) {
     if (!free || asked.area.empty()) return free;
     if (!areas_.holds(asked.area)) return fail(not_held_at(asked.to, asked.area));
     const held_area* area = areas_.find(asked.area);
-    if (area != nullptr && area->stopped)
-        return fail(errc::unreachable, "at '" + asked.to + "', " + area->stopped->detail);
+    if (area != nullptr && area->stopped) return fail(stopped_at(asked.to, area->stopped->detail));
     if (area != nullptr && area->open && !area->open->closing) return {};
     return fail(errc::link_lost, "'" + asked.to + "' cannot open area '" + asked.area + "' now");
 }

@@ -235,25 +235,33 @@ class Live(Case):
         eventually("it is compared", lambda: "there: equal in 3 areas" in here.weft("verify", "--peer", "there").out)
         file = there.dir / "areas-0000000000000000.weft"
         there.stop()
+        office.stop()  # or it could have the area opened before the damage
         data = file.read_bytes()
         there.start()
         with open(file, "r+b") as damaged:
             damaged.seek(data.index(mark[2_000:2_016].encode()))
             damaged.write(b"!" * 8)
         self.assertNotEqual(there.weft("get", "k", "--area", "a").returncode, DONE)
+        office.start()
         return here
+
+    def names_the_damaged_area(self, here, *words):
+        """It judges the first answer that has the sound areas, because a slow member is left out."""
+        def with_the_rest():
+            done = here.weft("verify", *words)
+            return "there: equal in 2 areas" in done.out and done
+
+        done = eventually("the rest", with_the_rest)
+        self.assertEqual((done.returncode, "there, area a: not compared" in done.out), (NO_NODE, True),
+                         done.out + done.err)
 
     def test_verify_names_the_damaged_area_of_a_relayed_member_without_a_list(self):
         here = self.damaged_behind_a_relay("--peer")
-        eventually("the rest", lambda: "there: equal in 2 areas" in here.weft("verify", "--peer", "there").out)
-        done = here.weft("verify", "--peer", "there")
-        self.assertEqual((done.returncode, "there, area a: not compared" in done.out), (NO_NODE, True))
+        self.names_the_damaged_area(here, "--peer", "there")
 
     def test_verify_goes_on_behind_the_damaged_area_of_a_relayed_member(self):
         here = self.damaged_behind_a_relay("--join")
-        eventually("the rest", lambda: "there: equal in 2 areas" in here.weft("verify").out)
-        done = here.weft("verify")
-        self.assertEqual((done.returncode, "there, area a: not compared" in done.out), (NO_NODE, True), done.out)
+        self.names_the_damaged_area(here)
 
     def test_a_member_is_changed_and_removed(self):
         nodes = self.cluster("a", "b", "c")
