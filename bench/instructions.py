@@ -16,8 +16,7 @@ BUILD = pathlib.Path("build/release")
 RECORD = pathlib.Path("bench/instructions.json")
 OPERATIONS = ["write", "read", "remote change", "INCR", "SADD", "HSET", "SET", "put record", "update record",
               "frozen read", "state transfer", "get order", "update order", "packed get order", "packed update order",
-              "remote record", "flat put record", "flat remote record", "flat get order", "flat update order",
-              "flat update indexed order"]
+              "remote record", "update indexed order"]
 MORE_MAX = 0.03
 # Rows of bench_breadth that take at most twice the instructions beside thirty times the data.
 SMALL_REQUESTS = ["edit in a list of maps, after a move", "move in a list of maps",

@@ -130,12 +130,21 @@ write_list write_list::take() {
     return out;
 }
 
+value write_list::read(position& at, std::vector<std::string_view>& path) const {
+    const write& one = writes_[at.write++];
+    path.clear();
+    while (path.size() < one.depth) at.byte += path.emplace_back(&bytes_[at.byte]).size() + 1;
+    const std::string_view data(bytes_.data() + at.byte, one.size);
+    at.byte += one.size;
+    return data.empty() ? one.content.borrowed() : value::lent(one.content.kind(), as_bytes(data));
+}
+
 result<void> write_list::check_first(transaction& change) const {
-    const char* next = bytes_.data();
+    position next;
+    std::vector<std::string_view> path;
     for (const write& one : writes_) {
         if (one.what != kind::record || !records_.at(one.at).is_checked_first) break;
-        std::vector<std::string_view> path;
-        while (path.size() < one.depth) next += path.emplace_back(next).size() + 1;
+        (void)read(next, path);
         const transaction::blind_reads of_types(change);
         place_below place = place_of(change, path);
         if (place.is_value) return fail(json_value_refusal(std::span(path).first(path.size() - 1)));
@@ -147,21 +156,29 @@ result<void> write_list::check_first(transaction& change) const {
 void write_list::apply_to(transaction& change) const {
     if (refused) std::rethrow_exception(refused);
     transaction* to = &change;
-    const char* next = bytes_.data();
+    std::size_t tried_until = 0; // no new record begins before that write
     std::vector<std::string_view> path;
     std::optional<type_id> next_type;
     std::set<value> kept;
     std::string_view attribute;
-    for (const write& one : writes_) {
+    for (position next; next.write < writes_.size();) {
+        const position here = next;
+        const write& one = writes_[here.write];
         std::optional<type_id> type = one.depth > 0 ? std::exchange(next_type, {}) : std::nullopt;
         if ((type && one.what == kind::set_register) || (next_type && one.what == kind::json))
             misuse("weft_set_register and weft_ops take no type from weft_batch_type");
-        path.clear();
-        while (path.size() < one.depth) next += path.emplace_back(next).size() + 1;
-        std::string_view data(next, one.size);
-        next += one.size;
-        value content =
-            data.empty() ? one.content : value::lent(one.content.kind(), as_bytes(data));
+        value content = read(next, path);
+        const std::string_view data = content.as_text().value_or("");
+        if (here.write >= tried_until && next.write < writes_.size() &&
+            (one.what == kind::retain || (one.what == kind::set && path.size() > 1 && !type))) {
+            const record_run run = record_from(here, path[0]);
+            tried_until = run.end.write;
+            if (!run.fields.empty() && to->untyped(path[0]).put_if_new(run.fields)) {
+                if (one.what == kind::retain) kept.clear();
+                next = run.end;
+                continue;
+            }
+        }
         if (one.what == kind::set_register) {
             must(to->apply(
                 operation_at(path, type_kind::lww_register, action::write, std::move(content))));

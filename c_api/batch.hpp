@@ -56,6 +56,18 @@ private:
         std::size_t size; // of these
         std::uint64_t at, count;
     };
+    struct position {
+        std::size_t write = 0;
+        std::size_t byte = 0; // in `bytes_`
+    };
+    // Writes on one key that only set fields, if the key is new.
+    struct record_run {
+        std::vector<untyped_field> fields = {}; // none if other writes follow on that key
+        position end;
+    };
+    // Gives the content and the path of a write, and steps over it. Both borrow from this list.
+    value read(position& at, std::vector<std::string_view>& path) const;
+    [[nodiscard]] record_run record_from(position at, std::string_view key) const;
     // The quick way for a key that holds a counter or a text already. False if it does not apply.
     static bool apply_typed(const write& one, std::span<const std::string_view> path,
                             const value& content, transaction& to);

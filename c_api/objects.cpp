@@ -41,7 +41,13 @@ finding visit_object(const untyped_handle& at,
     std::optional<error> refused;
     finding out = finding::found;
     must(at.inspect([&](const state_view& now, std::span<const std::string_view> path) {
-        const map_store* around = now.objects.around(path);
+        // Of a flat record, only that field is decoded.
+        const map_view flat =
+            path.size() > 1 && !is_object_name(path.back()) && now.objects.is_flat(path[0])
+                ? now.objects.find_map(path.first(path.size() - 1))
+                : map_view();
+        const field_view field = flat.find(path.back());
+        const map_store* around = field ? &field.around() : now.objects.around(path);
         const child_entry* there =
             around == nullptr
                 ? nullptr

@@ -209,7 +209,7 @@ public:
     // Null if nothing is there.
     [[nodiscard]] const weft_value* get(bool with_items) {
         auto tree = std::make_shared<value_tree>();
-        if (!read_register(*tree)) {
+        if (!read_quickly(*tree, with_items)) {
             std::optional<weft_value> found = read_any(*tree, with_items);
             if (!found) return nullptr;
             tree->root = *found;
@@ -223,8 +223,9 @@ private:
         if (part_ != nullptr) return *part_;
         return call_->area();
     }
-    // The most common read takes no lock: a key with a register that no rule decides.
-    bool read_register(value_tree& into) {
+    // The most common reads take no lock: a key with a register that no rule decides, and the type of a flat
+    // record.
+    bool read_quickly(value_tree& into, bool with_items) {
         if (!call_ || is_of_area() || path_[1] != nullptr) return false;
         const std::string_view key = path_[0];
         must(call_->area().read_object(key, [&](const state_view& now) {
@@ -232,6 +233,8 @@ private:
             const object* there = now.objects.find({&key, 1}, type);
             if (there != nullptr && !now.conflicts.read({&key, 1}, type, *there->writes()))
                 into.root = into.scalar(latest(*there->writes())->payload.content);
+            if (there == nullptr && !with_items && now.objects.is_flat(key))
+                into.root = named(into, into.text({}, WEFT_OBJECT), {type_kind::map});
         }));
         return into.root.data != nullptr;
     }

@@ -616,9 +616,6 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     options.memory = std::make_shared<memory_budget>(
         options.memory_bytes_max, home.guards_memory ? system_limit_bytes : nullptr);
     options.cache = make_cache(options, home.guards_memory, environment.time);
-    const std::optional<std::string> flat = environment_variable("WEFT_FLAT_RECORDS");
-    options.builds_flat = flat.has_value();
-    options.flattens_keys = flat && *flat != "new";
     engine_place place;
     place.given_rules =
         watched(requested.conflict_rules, environment)

@@ -80,11 +80,6 @@ foreach folder, sources : programs
     test(name + '_packed', program, env: {'WEFT_CACHE_BYTES': '0'}, timeout: 2400, suite: [name, 'compiled', 'replica'],
       args: ['--color_output=no', '--log_level=test_suite'])
   endif
-  if name in ['find', 'records', 'replica_undo']
-    test(name + '_flat', program, env: {'WEFT_FLAT_RECORDS': '1'}, timeout: 2400,
-      suite: [name, 'compiled'] + (folder.contains('/') ? ['replica'] : []),
-      args: ['--color_output=no', '--log_level=test_suite'])
-  endif
   foreach part, which : parts
     test(part, program, args: ['--color_output=no', '--log_level=test_suite'] + which,
       priority: {'sim': 2, 'transport': 1, 'recovery': 1}.get(name, 0), # the longest begin first
@@ -114,8 +109,6 @@ foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'comman
 endforeach
 test('node_released_packed', import('python').find_installation(), args: [files('node/released_test.py'), weft_exe],
   env: {'WEFT_CACHE_BYTES': '0'}, depends: weft_exe, timeout: 1800, suite: ['node', 'early'])
-test('node_released_flat', import('python').find_installation(), args: [files('node/released_test.py'), weft_exe],
-  env: {'WEFT_FLAT_RECORDS': '1'}, depends: weft_exe, timeout: 1800, suite: ['node', 'early'])
 
 # The same tests in a program that has set a locale with a decimal comma.
 localedef = find_program('localedef', required: false)

@@ -12,8 +12,8 @@ import sys
 ASAN = {
     "asan-layers": """base clock crdt resolve election topology transport health find find_packed records records_packed
         replica replica_api replica_areas replica_cluster replica_detours replica_history replica_links replica_presence
-        replica_primary replica_runtime replica_state recovery yjs find_flat records_flat""",
-    "asan-trees": "replica_trees replica_trees_packed replica_undo replica_undo_packed replica_undo_flat",
+        replica_primary replica_runtime replica_state recovery yjs""",
+    "asan-trees": "replica_trees replica_trees_packed replica_undo replica_undo_packed",
     "asan-worlds": "sim sim_worlds sim_disks sim_links sim_areas sweep fuzz http server guest",
     "asan-cluster": """node node_primary node_archive node_drill node_topology node_identity node_conflicts node_network
         node_members node_bundle node_areas node_released node_released_packed node_together node_guarantees
@@ -24,7 +24,7 @@ ASAN = {
         node_answers node_access node_presence node_redis node_redis_clients node_redis_answers node_export node_text
         node_values node_tool_edits node_sql node_terminal node_editors node_embedded
         node_service_example command_list c python
-        node_tree node_exhaustion node_loopback node_released_flat python_example examples tutorial""",
+        node_tree node_exhaustion node_loopback python_example examples tutorial""",
 }
 WITHOUT_ASAN = {
     "node_memory": "waits until memory is given back, and a sanitizer keeps what was freed",

@@ -2,7 +2,6 @@
 // usage: counted_work NAME      prints how many operations `counted` has made
 #include "base/check.hpp"
 #include "base/random.hpp"
-#include "base/system/process.hpp"
 #include "bench/support/orders.hpp"
 #include "server/redis/session.hpp"
 
@@ -172,10 +171,6 @@ int main(int argc, char** argv) try {
         {"SET", "*3\r\n$3\r\nSET\r\n$16\r\nkey:{:012}\r\n$3\r\nxxx\r\n"}};
     WEFT_CHECK(argc == 2);
     std::string_view what = argv[1];
-    if (constexpr std::string_view flat = "flat "; what.starts_with(flat)) {
-        what.remove_prefix(flat.size());
-        set_environment_variable("WEFT_FLAT_RECORDS", "new");
-    }
     sim::simulation world({.seed = 1});
     sim::host& a = world.add({.name = "a"});
     if (constexpr std::string_view packed = "packed "; what.starts_with(packed)) {

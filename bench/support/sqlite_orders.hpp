@@ -36,13 +36,16 @@ public:
         return reinterpret_cast<const char*>(sqlite3_column_text(own_, at));
     }
     [[nodiscard]] std::int64_t number(int at) const { return sqlite3_column_int64(own_, at); }
-
-private:
-    void bind(int at, std::int64_t number) { sqlite3_bind_int64(own_, at, number); }
+    void read(int at, std::string& into) const { into = text(at); }
+    void read(int at, std::int64_t& into) const { into = number(at); }
+    void read(int at, double& into) const { into = sqlite3_column_double(own_, at); }
+    void bind(int at, std::integral auto number) { sqlite3_bind_int64(own_, at, number); }
+    void bind(int at, double number) { sqlite3_bind_double(own_, at, number); }
     void bind(int at, const std::string& text) {
         sqlite3_bind_text(own_, at, text.data(), static_cast<int>(text.size()), nullptr);
     }
 
+private:
     sqlite3_stmt* own_ = nullptr;
 };
 

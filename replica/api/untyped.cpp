@@ -214,6 +214,10 @@ result<void> untyped_handle::put(std::vector<untyped_field> fields) const {
     });
 }
 
+bool untyped_handle::put_if_new(std::span<const untyped_field> fields) const {
+    return put_new_record(*access_, path_, fields, is_document_);
+}
+
 result<void> untyped_handle::add(std::span<const value> members) const {
     return change_members(members, action::add);
 }

@@ -145,6 +145,9 @@ public:
     // Writes these fields of a map, as `set` and `add` would, but chooses all types in one read. Existing
     // fields and elements that are not named stay. No name may come twice.
     result<void> put(std::vector<untyped_field> fields) const;
+    // Inside a transaction: does what `put` does, and gives true, if the key is new and the fields make a
+    // flat record. Otherwise it does nothing.
+    [[nodiscard]] bool put_if_new(std::span<const untyped_field> fields) const;
     // Removes every object of this name, or only that of the type given to `as`.
     result<void> remove() const;
 

@@ -27,7 +27,7 @@ history::history(const engine_options& options, random_generator& random, step_c
                  subscribers& subscribers, own_ids& ids, durability& durability, arbiter& arbiter)
     : options_(options), random_(random), step_(step), readers_(readers), clocks_(clocks),
       formats_(formats), subscribers_(subscribers), ids_(ids), durability_(durability),
-      arbiter_(arbiter), own_(options.is_device(), options.builds_flat),
+      arbiter_(arbiter), own_(options.is_device()),
       held_back_(limits::buffer_share(options_.buffer_bytes_max)) {}
 
 // ---- the start
@@ -410,7 +410,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
     version_vector& seen = dependencies_.open(run.header.origin);
     keyspace::series left(state_, run.operations);
     const bool is_of_device = is_device_name(from.who.member);
-    const bool evicts = state_.is_paged() && !revisits_keys(run.operations);
+    const bool evicts = state_.packs_keys() && !revisits_keys(run.operations);
     std::uint64_t hot_bytes = evicts ? state_.evictable_bytes() : 0;
     std::string_view last_key;
     for (const change_view& change : run.changes) {
@@ -418,7 +418,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
         std::optional<object_changes> notified;
         if (notifies) notified = subscribers_.notify(step_, change, run.header, from.who.member);
         state_.want_shown(notified.has_value());
-        if (options_.builds_flat) left.build_records(change.operations.size());
+        left.build_records(change.operations.size());
         std::size_t entry = 0;             // of `said`
         std::optional<bool> is_concurrent; // found out only where it matters
         for (dot at{run.header.origin, change.first}; at.counter < change.end; ++at.counter) {
@@ -456,10 +456,6 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
                 tail_.end());
         if (arbiter_.is_touched())
             arbiter_.settle(state_, tail_.end(), replaying ? change.stamp.ms() : step_.wall_ms);
-        if (options_.flattens_keys) [[unlikely]] {
-            state_.flatten();
-            left.forget_places();
-        }
     }
 }
 

@@ -212,7 +212,6 @@ public:
     // As in keyspace; `pager` decides when.
     void unpin() { state_.unpin(); }
     void evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms);
-    void flatten();
     void thaw(std::span<const operation> coming);
     [[nodiscard]] bool purge_blocks(block_purge& progress);
     void move_blocks();

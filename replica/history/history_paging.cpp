@@ -1,4 +1,4 @@
-// How a history flattens, packs and unpacks the keys of its state.
+// How a history builds flat records, and packs and unpacks keys.
 #include "replica/history/history.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/storage/block_store.hpp"
@@ -24,12 +24,6 @@ bool history::build_own(std::span<const operation> all) {
         arbiter_.note(state_, all[index], at, own_.so_far().stamp, steps[index].where);
     }
     return !steps.empty();
-}
-
-void history::flatten() {
-    if (own_.is_open() || state().is_flattened()) return;
-    const read_gate::change meanwhile(readers_);
-    state_.flatten();
 }
 
 bool history::purge_blocks(block_purge& progress) {

@@ -33,8 +33,7 @@ namespace {
 bool local_changes::create(std::string_view key, bool is_document, const field_lister& list) {
     constexpr std::uint64_t state_bytes_each =
         2'048; // more than an operation adds beside its content
-    if (!options_.builds_flat || !is_start_marked() || further_checks_.disk ||
-        !history_.state().may_build(key))
+    if (!is_start_marked() || further_checks_.disk || !history_.state().may_build(key))
         return false;
     const std::array creations{key, creations_field};
     std::vector<operation>& all = new_record_;

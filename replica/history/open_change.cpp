@@ -20,8 +20,8 @@ static_assert(limits::run_bytes_target + limits::device_change_bytes_max +
 
 } // namespace
 
-open_change::open_change(bool of_device, bool builds_flat)
-    : of_device_(of_device), builds_flat_(builds_flat),
+open_change::open_change(bool of_device)
+    : of_device_(of_device),
       most_(of_device
                 ? size_limits{limits::device_change_operations_max, limits::device_change_bytes_max,
                               limits::device_run_operations_target}

@@ -29,8 +29,7 @@ public:
     };
 
     // The changes and runs of a device are smaller, so that members admit them.
-    // `builds_flat` is as in engine_options.
-    explicit open_change(bool of_device = false, bool builds_flat = false);
+    explicit open_change(bool of_device = false);
 
     // Before the first change of a replica id. `dependencies` are those of its newest change.
     void start(replica_id self, std::uint64_t next_counter, version_vector dependencies);
@@ -121,7 +120,6 @@ private:
     };
 
     const bool of_device_;
-    const bool builds_flat_;
     const size_limits most_;
     remove_count removes_; // on a device, in the open change
     bool ends_run_ = false;
@@ -154,7 +152,7 @@ void open_change::apply_pending(keyspace& state, const version_vector& applied, 
     dot at{self_, next_counter_ - all.size()};
     keyspace::series left(state, all, readers);
     auto apply_some = [&](std::size_t count, hlc stamp, undo_log* undo) {
-        if (builds_flat_ && undo == nullptr) left.build_records(count);
+        if (undo == nullptr) left.build_records(count);
         for (; count > 0; --count, ++at.counter) {
             const operation& op = left.next();
             each(op, at, stamp, left.take(at, stamp, applied, undo));

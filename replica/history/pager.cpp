@@ -33,7 +33,7 @@ void pager::count() {
         } else if (!cache_->exempts(state)) {
             now.hot_bytes = state.memory_bytes();
         }
-        tick_at_bytes_ = flattens_ ? 0 : size + (cache_->area_bytes_min() / 64);
+        tick_at_bytes_ = size + (cache_->area_bytes_min() / 64);
     }
     cache_->count(std::exchange(counted_, now), now);
 }

@@ -13,8 +13,7 @@ public:
     pager(const engine_options& options, const step_context& step, history& history,
           const snapshots& snapshots)
         : cache_(options.cache), memory_(options.memory), step_(step), history_(history),
-          snapshots_(snapshots), flattens_(options.flattens_keys),
-          tick_at_bytes_(cache_ || flattens_ ? 0 : UINT64_MAX) {}
+          snapshots_(snapshots), tick_at_bytes_(cache_ ? 0 : UINT64_MAX) {}
     pager(const pager&) = delete;
     pager& operator=(const pager&) = delete;
     ~pager();
@@ -25,7 +24,6 @@ public:
     }
     // After each step. Pointers into the state end here.
     void tick() {
-        if (flattens_) history_.flatten();
         if (history_.own().is_open()) return;
         history_.unpin();
         if (cache_) keep_budget();
@@ -48,7 +46,6 @@ private:
     const step_context& step_;
     history& history_;
     const snapshots& snapshots_;
-    bool flattens_;
     cache_usage counted_;
     std::uint64_t tick_at_bytes_;
     std::optional<std::string> reported_area_;

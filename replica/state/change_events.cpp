@@ -31,6 +31,13 @@ std::vector<std::string_view> path_of_entry(const object_change& o) {
     return out;
 }
 
+// Whether it is a list in a flat record, to which one replica has only appended.
+bool is_flat_list(const state_view& state, std::span<const std::string_view> path) {
+    const flat_map top = state.objects.flat_map_of(path[0]);
+    const auto cell = top ? top.locate(path.subspan(1), {type_kind::list}, nullptr) : std::nullopt;
+    return cell && cell->form == cell_form::list;
+}
+
 // An entry for each list on the path of `o` in which that path leads through a moved object.
 void add_lists_around(const state_view& state, const object_change& o,
                       std::vector<object_change>& to) {
@@ -39,6 +46,7 @@ void add_lists_around(const state_view& state, const object_change& o,
         if (!is_object_name(name)) continue;
         std::vector<std::string_view> path = path_of_entry(o);
         path.resize(depth + 1);
+        if (is_flat_list(state, path)) continue;
         const sequence& items = sequence_items_in(state.objects.find(path, {type_kind::list}));
         if (!items.has_moved_objects() || items.is_shown(item_in_object_name(name))) continue;
         object_change& list = to.emplace_back();
@@ -65,7 +73,8 @@ void show_moved_lists_whole(const state_view& state, std::vector<object_change>&
         if (o->type.kind != type_kind::list || (o->what != "insert" && o->what != "erase"))
             continue;
         std::vector<std::string_view> path = path_of_entry(*o);
-        if (!sequence_items_in(state.objects.find_record(path, o->type)).has_moved_objects())
+        if (is_flat_list(state, path) ||
+            !sequence_items_in(state.objects.find_record(path, o->type)).has_moved_objects())
             continue;
         o->shown.reset();
         if (!edited.insert(std::move(path)).second) o->shown.emplace();
@@ -86,6 +95,10 @@ value value_at(const state_view& state, const object_change& o) {
     if (auto flat =
             is_register(o.type.kind) ? shown_flat_register(state, path, o.type) : std::nullopt)
         return std::move(*flat);
+    if (o.type.kind == type_kind::map
+            ? size == 1 && state.objects.is_flat(o.key)
+            : o.type.kind == type_kind::list && o.shown && is_flat_list(state, path))
+        return value(true);
     const object* there = find_shown(state, path, o.type);
     if (there == nullptr || !is_in_shown_elements(state, path)) return value::absent();
     switch (o.type.kind) {
@@ -183,6 +196,8 @@ void object_changes::read_now(const state_view& state) const {
     });
     show_moved_lists_whole(state, *all_);
     for (object_change& o : *all_) {
+        if (o.type.kind == type_kind::expiry && state.objects.is_flat(o.key))
+            o.type = {type_kind::map};
         if (o.type.kind == type_kind::expiry) { // it is notified as a change of the object
             std::string_view key = o.key;
             const auto& all = state.objects.root_of(key).children();

@@ -585,7 +585,7 @@ void keyspace::restore(map_store& parent, const path_hash& parent_hash, std::siz
 
 const object* keyspace::find_record(std::span<const std::string_view> path, type_id type) const {
     if (path.empty()) return nullptr;
-    const map_store* parent = &root_of(path[0]);
+    const map_store* parent = cold_ ? &paged_root_of(path, type) : &root_;
     for (std::size_t depth = 0; depth < path.size(); ++depth) {
         bool last = depth + 1 == path.size();
         const object* child =

@@ -241,11 +241,8 @@ public:
     [[nodiscard]] bool is_paged() const { return cold_ != nullptr; }
     // Whether keys may lie in blocks, as they do after the first `evict`.
     [[nodiscard]] bool packs_keys() const;
-    // Makes a flat record of each key that can be one. Later calls look only at the keys that were written
-    // meanwhile. From the first call on, `evict` flattens a key before it packs it.
+    // Makes a flat record of each hot key that can be one.
     void flatten();
-    // Whether `flatten` has nothing to do.
-    [[nodiscard]] bool is_flattened() const;
     // This state, or a copy without packed keys. That is valid until the next write.
     [[nodiscard]] const keyspace& whole() const;
     // A keyspace to read that key from, for as long as the caller likes. Null unless the key is packed.
@@ -320,6 +317,9 @@ private:
         return *this;
     }
     [[nodiscard, gnu::noinline]] const keyspace& paged_holder_of(std::string_view key) const;
+    // As root_of, but it decodes no flat record for an object that cannot lie in one.
+    [[nodiscard, gnu::noinline]] const map_store&
+    paged_root_of(std::span<const std::string_view> path, type_id type) const;
     [[nodiscard]] bool has_flat(std::string_view key) const;
     [[nodiscard]] std::optional<value> find_flat_register(std::span<const std::string_view> path,
                                                           type_id type) const;
@@ -494,7 +494,7 @@ public:
     contested take(dot at, hlc stamp, const version_vector& dependencies, undo_log* undo);
     // The next `count` operations are one change, which is not taken back. The records that it creates
     // become flat, as by keyspace::build. So the state can have some of its operations before they are taken.
-    void build_records(std::size_t count) { building_ = count; }
+    void build_records(std::size_t count) { building_ = count > 1 ? count : 0; }
     // Call it between two changes. Within a change, the keyspace may be copied only while the gate is open.
     void end_change() { last_ = nullptr; }
     // Call it after an eviction between two operations.

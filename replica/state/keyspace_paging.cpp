@@ -10,6 +10,14 @@ const keyspace& keyspace::paged_holder_of(std::string_view key) const {
     return cold_->holder_of(*this, key);
 }
 
+const map_store& keyspace::paged_root_of(std::span<const std::string_view> path,
+                                         type_id type) const {
+    const type_kind top = root_type(path, type).kind;
+    const bool is_hot = top != type_kind::map && top != type_kind::expiry &&
+                        (!cold_->packs_keys() || has_flat(path[0]));
+    return is_hot ? root_ : root_of(path[0]);
+}
+
 bool keyspace::has_flat(std::string_view key) const {
     return cold_->flat().records().find(child_ref{key, {}}) != nullptr;
 }
@@ -130,8 +138,6 @@ void keyspace::flatten() {
     if (!cold_) cold_.reset(new cold_keys());
     cold_->flatten(*this);
 }
-
-bool keyspace::is_flattened() const { return cold_ && cold_->is_flattened(); }
 
 void keyspace::evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
                      std::uint64_t work_bytes, std::int64_t now_ms,

@@ -28,8 +28,10 @@ bool field_view::lives() const {
 
 value field_view::written() const { return flat_map::value_in(in_->flat_.cell(*field_)); }
 
+stamped_dot field_view::flat_write() const { return in_->flat_.dot_in(in_->flat_.cell(*field_)); }
+
 hlc field_view::written_at() const {
-    if (is_flat_write()) return in_->flat_.dot_in(in_->flat_.cell(*field_)).stamp;
+    if (is_flat_write()) return flat_write().stamp;
     return is_register(type().kind) ? latest(*entry().value.writes())->payload.at : hlc();
 }
 

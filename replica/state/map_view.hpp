@@ -37,6 +37,8 @@ public:
     }
     // The stamp of a live register's latest write; zero for other types.
     [[nodiscard]] hlc written_at() const;
+    // The write of a register for which `is_flat_write` holds.
+    [[nodiscard]] stamped_dot flat_write() const;
     // The fields of a map.
     [[nodiscard]] map_view map() const;
 

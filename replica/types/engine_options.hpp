@@ -27,11 +27,6 @@ struct engine_options : replica_options {
     std::string device_token;                 // empty for a member
     // The files that a start does not read were all checked within the last day.
     bool was_checked_lately = false;
-    // A record that one change creates is flat. For tests and benchmarks, which set the environment variable
-    // WEFT_FLAT_RECORDS.
-    bool builds_flat = false;
-    // Each other key that can be flat becomes so after each change, unless that variable is "new".
-    bool flattens_keys = false;
     std::shared_ptr<block_store> blocks; // of this area
 
     // All areas of a member share these.

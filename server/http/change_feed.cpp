@@ -199,7 +199,7 @@ std::string change_feed::state_lines(const object_change& of, const change_event
         for (type_id type : shown_types(state, path))
             types.push_back(json::string(to_string(type)));
         const object* there = state.objects.find(path, of.type);
-        if (there != nullptr) listed = list_object(state, of.key, of.type, *there);
+        if (there != nullptr) listed = list_object(state, state.objects, of.key, of.type, *there);
     });
     note_read(of);
     json::object change{{"what", "state"}};

@@ -22,8 +22,8 @@ public:
         const state_view now = state_.view();
         const read_scope pins(now.objects);
         after_ = walk_objects(now, prefix_, *after_, [&](const key_cursor& at) {
-            auto one =
-                list_object(now, at->key.name(), at->key.type(), at->value, listed_as::exported);
+            auto one = list_object(now, at.holder(), at->key.name(), at->key.type(), at->value,
+                                   listed_as::exported);
             if (one) append_exported(out, std::move(*one));
             return out.size() < piece_bytes_;
         });

@@ -27,10 +27,11 @@ void describe_bound(json::object& out, const object& there, const own_rights& ri
         out["unclaimed_rights"] = unclaimed;
 }
 
-std::optional<json::object> list_object(const state_view& state, std::string_view key, type_id type,
-                                        const object& there, listed_as how) {
+std::optional<json::object> list_object(const state_view& state, const keyspace& holder,
+                                        std::string_view key, type_id type, const object& there,
+                                        listed_as how) {
     json::object out{{"key", key}, {"type", to_string(type)}};
-    const map_store& all = state.objects.root_of(key);
+    const map_store& all = holder.root_of(key);
     constexpr std::size_t most = limits::http_answer_bytes_max;
     if (text_bytes(all, {key, type}, most) +
             (how == listed_as::exported ? parts_bytes(there, most) : 0) >
@@ -47,7 +48,7 @@ std::optional<json::object> list_object(const state_view& state, std::string_vie
     auto content = json_of(all, there, type, {key}, state.conflicts);
     if (!content) return std::nullopt;
     out["value"] = std::move(*content);
-    if (type.kind == type_kind::map) add_creation(out, state.objects, key);
+    if (type.kind == type_kind::map) add_creation(out, holder, key);
     add_expiry(out, all, key, type);
     if (type.kind == type_kind::bounded_counter) describe_bound(out, there, state.rights);
     if (auto names = object_names(all, there, type, {&key, 1}, state.conflicts))
@@ -96,7 +97,7 @@ object_page list_objects(const state_view& state, std::string_view prefix, std::
     out.next = walk_objects(state, prefix, after, [&](const key_cursor& at) {
         const std::string_view key = at->key.name();
         const type_id type = at->key.type();
-        if (auto one = list_object(state, key, type, at->value, how))
+        if (auto one = list_object(state, at.holder(), key, type, at->value, how))
             out.objects.push_back(std::move(*one));
         size += key.size() + text_bytes(at.around(), {key, type}, limits::http_page_bytes);
         if (how == listed_as::exported) size += parts_bytes(at->value, limits::http_page_bytes);

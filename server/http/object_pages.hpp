@@ -14,11 +14,11 @@ namespace weft {
 // How objects are listed: as 'weft get' reads them, or so that an import makes them again.
 enum class listed_as : std::uint8_t { read, exported };
 
-// One object; nothing where the rules of the replica say that it is not there.
-[[nodiscard]] std::optional<boost::json::object> list_object(const state_view& state,
-                                                             std::string_view key, type_id type,
-                                                             const object& there,
-                                                             listed_as how = listed_as::read);
+// One object; nothing where the rules of the replica say that it is not there. `holder` has its key, as
+// key_cursor::holder does.
+[[nodiscard]] std::optional<boost::json::object>
+list_object(const state_view& state, const keyspace& holder, std::string_view key, type_id type,
+            const object& there, listed_as how = listed_as::read);
 
 // Adds what a bounded counter has beside its value.
 void describe_bound(boost::json::object& out, const object& there, const own_rights& rights);

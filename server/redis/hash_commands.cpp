@@ -1,7 +1,9 @@
 // The commands of Redis for hashes, which are maps of registers.
+#include "replica/state/flat/limits.hpp"
 #include "replica/state/shown_objects.hpp"
 #include "server/redis/elements.hpp"
 
+#include <algorithm>
 #include <cmath>
 
 namespace weft {
@@ -57,6 +59,18 @@ void answer_field(redis_call& c, const child_entry& hash, const child_entry& fie
     c.out.bulk(bytes_of(c.db().content(hash, field, made), store));
 }
 
+// False, with nothing done, unless the hash is new and becomes a flat record.
+bool put_new_hash(redis_call& c) {
+    const std::size_t count = (c.size() / 2) - 1;
+    if (count < 2 || count > limits::flat_fields_max || !c.db().state().objects.may_build(c.key(1)))
+        return false;
+    std::vector<untyped_field> fields;
+    fields.reserve(count);
+    for (std::size_t at = 2; at < c.size(); at += 2)
+        fields.push_back({c.field(at), c.content(at + 1)});
+    return c.db().change().untyped(c.key(1)).put_if_new(fields);
+}
+
 std::size_t put_fields(redis_call& c) {
     if (c.size() % 2 == 1) c.refuse_count();
     std::string_view key = c.key(1);
@@ -64,6 +78,7 @@ std::size_t put_fields(redis_call& c) {
         (void)c.field(at);
         check_value_size(c.args[at + 1].size());
     }
+    if (put_new_hash(c)) return (c.size() / 2) - 1;
     std::size_t added = 0;
     for (std::size_t at = 2; at < c.size(); at += 2) {
         std::string_view name = c.field(at);
@@ -100,8 +115,34 @@ void delete_fields(redis_call& c) {
     c.out.count(removed);
 }
 
+// As list_fields. False, with nothing done, unless the hash is a flat record of plain registers.
+bool list_flat_fields(redis_call& c, bool names, bool values) {
+    const state_view& now = c.db().state();
+    const map_view hash(now.objects.flat_map_of(c.key(1)));
+    if (!hash || now.conflicts.rules().has_bounds()) return false;
+    std::vector<std::pair<stamped_dot, field_view>> all;
+    bool is_plain = true;
+    hash.for_each([&](const field_view& one) {
+        is_plain = is_plain && one.is_flat_write() && one.type() == type_id{};
+        if (is_plain) all.emplace_back(one.flat_write(), one);
+    });
+    if (!is_plain) return false;
+    c.reads(all.size());
+    std::ranges::stable_sort(all, {}, [](const auto& one) { // as redis_elements::order_as_redis
+        return std::pair(one.first.stamp, one.first.at.counter);
+    });
+    names&& values ? c.out.map(all.size()) : c.out.array(all.size());
+    std::string store;
+    for (const auto& [write, field] : all) {
+        if (names) answer_name(c.out, value::lent(value_kind::text, as_bytes(field.name())));
+        if (values) c.out.bulk(bytes_of(field.written(), store));
+    }
+    return true;
+}
+
 template <bool Names, bool Values>
 void list_fields(redis_call& c) {
+    if (list_flat_fields(c, Names, Values)) return;
     const child_entry* hash = c.db().find_as(c.key(1), redis_type::hash);
     redis_elements fields(hash, &c.db().state().conflicts);
     c.reads(fields.size());

@@ -13,9 +13,6 @@ inline std::optional<std::uint64_t> given_cache_bytes() {
     return given == nullptr ? std::nullopt : std::optional<std::uint64_t>(std::stoull(given));
 }
 
-// With WEFT_FLAT_RECORDS, replicas flatten every key that they can after each change.
-inline bool has_flat_records() { return std::getenv("WEFT_FLAT_RECORDS") != nullptr; }
-
 // Without WEFT_CACHE_BYTES, the hosts of about every third seed get in turn zero, 4 KiB, and no budget.
 inline std::optional<std::uint64_t> drawn_cache_bytes(std::uint64_t seed, std::size_t host) {
     random_generator dice(~seed);

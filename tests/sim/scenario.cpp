@@ -153,7 +153,6 @@ std::string command_line(const world_options& options) {
     if (options.fault_ms > 0) out += " --ms " + std::to_string(options.fault_ms);
     if (options.events) out += " --events " + tell_events(*options.events);
     if (const auto budget = given_cache_bytes()) out += " --cache-bytes " + std::to_string(*budget);
-    if (has_flat_records()) out += " --flat";
     if (options.disks_lie) out += " --lying-disks";
     if (options.conflicts) out += " --conflicts";
     if (options.plans) out += " --plans";

@@ -182,7 +182,6 @@ int usage(const char* wrong) {
         "                   one --reach and one --copies; every fifth is encrypted. The default\n"
         "  --verbose        prints what replicas report\n"
         "  --cache-bytes N  every replica packs the keys beyond that budget\n"
-        "  --flat           every replica flattens its records after each change\n"
         "  --shrink         after a failure and its trace, finds a smaller world that fails so\n"
         "  --dump-at MS     with areas: also prints the state of all hosts at that time\n"
         "  --go-on MS       with areas: runs on after a failure, and prints the state again\n"
@@ -229,10 +228,6 @@ int main(int count, char** words) {
         if (word == "--speed") return print_speed();
         if (const auto flag = flags.find(word); flag != flags.end()) {
             *flag->second = true;
-            continue;
-        }
-        if (word == "--flat") {
-            setenv("WEFT_FLAT_RECORDS", "1", 1);
             continue;
         }
         if (word == "--areas" || word == "--one-disk-lost") {

@@ -1,6 +1,5 @@
 #include "tests/sanitized.hpp"
 #include "tests/seeds.hpp"
-#include "tests/set_variable.hpp"
 #include "tests/sim/story.hpp"
 #include "tests/sim/value_world.hpp"
 #include "tests/sim/world.hpp"
@@ -83,30 +82,6 @@ BOOST_AUTO_TEST_CASE(the_same_seed_gives_the_same_trace) {
     sim::world again({.seed = seeds::unit});
     again.run();
     BOOST_TEST(other.trace_hash() != again.trace_hash());
-}
-
-// A trace has all frames and events. The frames have digests and images. Under a budget, flat records leave
-// fewer keys for the blocks, which changes the draws of the disk.
-BOOST_AUTO_TEST_CASE(flat_records_change_no_trace) {
-    auto trace_of = []<class World>(std::type_identity<World>, const world_options& options,
-                                    bool is_flat) {
-        const tests::set_variable flat("WEFT_FLAT_RECORDS",
-                                       is_flat ? std::optional<std::string>("1") : std::nullopt);
-        World world(options);
-        world.run();
-        for (const std::string& wrong : world.found())
-            BOOST_ERROR(wrong << "; replay: ./dev sim " << command_line(options));
-        return world.trace_hash();
-    };
-    const tests::set_variable budget("WEFT_CACHE_BYTES", std::to_string(unlimited_cache));
-    for (std::uint64_t seed = 1; seed <= (tests::in_parts ? 2 : 10); ++seed) {
-        auto compare = [&](auto kind, const world_options& options) {
-            BOOST_TEST(trace_of(kind, options, true) == trace_of(kind, options, false),
-                       "./dev sim " << command_line(options));
-        };
-        compare(std::type_identity<sim::world>(), {.seed = seed, .conflicts = true});
-        compare(std::type_identity<value_world>(), {.seed = seed, .values = true});
-    }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

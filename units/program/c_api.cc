@@ -1,5 +1,6 @@
 #include "c_api/attachments.cpp"
 #include "c_api/batch.cpp"
+#include "c_api/batch_records.cpp"
 #include "c_api/calls.cpp"
 #include "c_api/handles.cpp"
 #include "c_api/node_write.cpp"

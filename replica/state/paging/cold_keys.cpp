@@ -233,8 +233,6 @@ void cold_keys::thaw_for(keyspace& of, const operation& op) {
 void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
     pins_.is_whole_stale = true;
     end_growth(of);
-    if (unflattened_)
-        (void)unflattened_->find_or_insert(child_ref{key, {}}, [] { return no_payload{}; });
     if (!packs_keys()) return void(thaw_flat(of, key));
     const std::size_t before = written_.size();
     usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
@@ -306,15 +304,10 @@ void cold_keys::flatten(keyspace& of) {
         drop_removed(of);
     }
     std::vector<std::string> keys;
-    if (unflattened_) {
-        for (const auto& one : *unflattened_) keys.emplace_back(one.key.name());
-    } else {
-        for (const child_entry& one : of.root_.children()) {
-            if (one.key.type().kind == type_kind::map) keys.emplace_back(one.key.name());
-        }
+    for (const child_entry& one : of.root_.children()) {
+        if (one.key.type().kind == type_kind::map) keys.emplace_back(one.key.name());
     }
     for (const std::string& key : keys) (void)flatten(of, key);
-    unflattened_.emplace();
     unpin();
 }
 
@@ -409,12 +402,11 @@ void cold_keys::evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_
     unpin();
 }
 
-// Flattens or packs the key unless it has to stay. Gives the bytes that it had to read.
+// Packs the key unless it has to stay. Gives the bytes that it had to read.
 std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_t now_ms,
                                batch& into) {
-    const bool was_flat = flat_.find(key).has_value();
     const usage* known = std::as_const(written_).find(child_ref{key, {}});
-    if (was_flat && (known == nullptr || !known->is_recent)) thaw(of, key, false);
+    if (flat_.find(key) && (known == nullptr || !known->is_recent)) thaw(of, key, false);
     usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
     const bool is_recent = std::exchange(used.is_recent, false);
     if (is_recent) used.stays_until_ms = now_ms + large_key_stays_ms;
@@ -439,7 +431,7 @@ std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_
         used.why = *found.stays;
         set_staying(key, used, size);
         if (used.stays_until_ms <= now_ms) used.stays_until_ms = now_ms + large_key_stays_ms;
-    } else if (was_flat || !unflattened_ || !flatten(of, key)) {
+    } else {
         pack(of, key, of_objects, found.marks, into);
     }
     return size;

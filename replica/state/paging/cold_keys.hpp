@@ -22,8 +22,8 @@
 //            if the key is packed. A map_view reads a flat key in place
 //   walk     takes *windows*: stretches of the tree, or a few decoded keys
 //   scan     takes windows, too, but leaves records packed until a field is read: scan_cursor.hpp
-//   evict    a hand sweeps over the hot keys, and packs those that were not written since its last pass. If
-//            the state has flat records, it first flattens what it can, and packs that at its next pass
+//   evict    a hand sweeps over the hot and flat keys, and packs those that were not written since its last
+//            pass
 //   job      builds a state of its own by the same writes, and evicts from it: job_pager.hpp
 //   load     of an image beyond the budget keeps the bytes of most keys as they come: part_loader.cpp
 //
@@ -117,7 +117,6 @@ public:
     void begin_packing(std::shared_ptr<key_cache> cache);
     // As in keyspace.
     void flatten(keyspace& of);
-    [[nodiscard]] bool is_flattened() const { return unflattened_ && unflattened_->empty(); }
     // Makes the key hot, also if it does not exist. `is_used`: the hand passes it once.
     void thaw(keyspace& of, std::string_view key, bool is_used);
     void thaw_for(keyspace& of, const operation& op);
@@ -253,8 +252,6 @@ private:
     std::shared_ptr<key_cache> cache_; // null without a budget
     block_table table_;
     flat_keys flat_;
-    // The keys that were thawed since the last `flatten`. Nothing before the first one.
-    std::optional<ordered_map<child_key, no_payload, child_less>> unflattened_;
     // With a budget, the keys that were thawed or overwritten, also removed ones. The table has no other key
     // that is hot or flat.
     ordered_map<child_key, usage, child_less> written_;

@@ -7,7 +7,6 @@
 #include "replica/state/undo_log.hpp"
 #include "simulator/simulation.hpp"
 #include "tests/replica/state/built_both_ways.hpp"
-#include "tests/set_variable.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <fmt/core.h>
@@ -143,20 +142,42 @@ customer_file some_customer(random_generator& dice) {
     return out;
 }
 
-result<void> put_somehow(transaction& t, random_generator& dice, const std::string& key) {
+// Passes writes on to a transaction, but creates no record in one call.
+class field_by_field final : public store_access {
+public:
+    field_by_field(replica& area, transaction& to) : area_(area), to_(to) {}
+
+    result<void> write(operation&& op) override { return to_.apply(std::move(op)); }
+    result<void> together(const std::function<result<void>(store_access&)>& what) override {
+        return what(*this);
+    }
+    result<void> read(const std::function<void(const state_view&)>& visitor) const override {
+        return area_.read(visitor);
+    }
+
+private:
+    replica& area_;
+    transaction& to_;
+};
+
+result<void> put_somehow(const object_scope& in, random_generator& dice, const std::string& key) {
     const customer_file content = some_customer(dice);
     const std::vector<untyped_field> below{{"street", value(content.home.street)}};
     std::vector<untyped_field> fields{{"name", value(content.name)}, {"home", below}};
     if (dice.chance(0.2)) fields.push_back({dice.chance(0.5) ? "name" : "", value(1)});
     switch (dice.below(7)) {
-        case 0: return t.untyped(key).put(fields);
-        case 1: return t.untyped(key).as(type_id{type_kind::remove_wins_map}).put(fields);
-        case 2: return t.remove_wins_map(key).put({{"name", content.name}, {"n", 1}});
-        case 3: return t.remove_wins_map(key).put("home", content.home); // not_found if it is new
-        case 4: return t.map(key).put(content);
-        default: return t.remove_wins_map(key).put(content);
+        case 0: return in.untyped(key).put(fields);
+        case 1: return in.untyped(key).as(type_id{type_kind::remove_wins_map}).put(fields);
+        case 2: return in.remove_wins_map(key).put({{"name", content.name}, {"n", 1}});
+        case 3: return in.remove_wins_map(key).put("home", content.home); // not_found if it is new
+        case 4: return in.map(key).put(content);
+        default: return in.remove_wins_map(key).put(content);
     }
 }
+
+struct scope_of_access : object_scope {
+    explicit scope_of_access(store_access& to) : object_scope(to, {}) {}
+};
 
 // What users and peers can see of some puts.
 struct seen_puts {
@@ -167,8 +188,7 @@ struct seen_puts {
     std::array<std::size_t, 2> flat_keys{}; // at the writer, and at its peer
 };
 
-seen_puts put_records(std::uint64_t seed, const std::optional<std::string>& mode) {
-    const tests::set_variable flat("WEFT_FLAT_RECORDS", mode);
+seen_puts put_records(std::uint64_t seed, bool in_one_call) {
     seen_puts out;
     random_generator dice(seed);
     sim::simulation world({.seed = seed});
@@ -190,7 +210,10 @@ seen_puts put_records(std::uint64_t seed, const std::optional<std::string>& mode
         const auto done = a->transact([&](transaction& t) -> result<void> {
             for (std::uint64_t puts = 1 + dice.below(2); puts > 0; --puts) {
                 const std::string key = "k" + std::to_string(dice.below(400));
-                if (auto put = put_somehow(t, dice, key); !put) return put;
+                field_by_field slowly(*a.operator->(), t);
+                auto put = in_one_call ? put_somehow(t, dice, key)
+                                       : put_somehow(scope_of_access(slowly), dice, key);
+                if (!put) return put;
                 if (dice.chance(0.2)) (void)t.map(key).put("name", "changed at once");
             }
             return dice.chance(0.1) ? fail(errc::outdated, "taken back") : result<void>();
@@ -262,36 +285,33 @@ BOOST_AUTO_TEST_CASE(a_rollback_leaves_nothing_of_a_built_record) {
 BOOST_AUTO_TEST_CASE(a_put_in_one_call_has_the_same_runs_refusals_and_events) {
     for (std::uint64_t seed = 1; seed <= 2; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
-        const seen_puts trees = put_records(seed, std::nullopt);
-        const seen_puts flat = put_records(seed, "new");
+        const seen_puts trees = put_records(seed, false);
+        const seen_puts flat = put_records(seed, true);
         BOOST_TEST(flat.answers == trees.answers, boost::test_tools::per_element());
         BOOST_TEST(flat.events == trees.events, boost::test_tools::per_element());
         BOOST_TEST((flat.runs == trees.runs && !flat.runs.empty() && flat.digest == trees.digest));
         BOOST_TEST(std::set(trees.answers.begin(), trees.answers.end()).size() > 4U);
         BOOST_TEST(std::ranges::min(flat.flat_keys) > 40U);
-        BOOST_TEST(std::ranges::max(trees.flat_keys) == 0U);
+        BOOST_TEST(trees.flat_keys[0] < flat.flat_keys[0] / 2);
     }
 }
 
 BOOST_AUTO_TEST_CASE(dictionaries_with_keys_of_their_own_take_little_more_room_than_as_trees) {
-    auto records_that_fit = [](const std::optional<std::string>& mode) {
-        const tests::set_variable flat("WEFT_FLAT_RECORDS", mode);
-        sim::simulation world({});
-        sim::host& a =
-            world.add({.name = "a", .memory_bytes_max = 2'000'000, .cache_bytes = unlimited_cache});
-        a.start().value();
-        for (std::size_t out = 0;; ++out) {
-            customer_file one;
-            for (int at = 0; at < 8; ++at) one.points[fmt::format("{:030}-{}", out, at)] = at;
-            if (!a->map(std::to_string(out)).put(one)) return out;
-            world.run_ms(1);
-        }
-    };
-    BOOST_TEST(records_that_fit("new") > records_that_fit(std::nullopt) * 9 / 10);
+    constexpr std::uint64_t limit_bytes = 2'000'000;
+    sim::simulation world({});
+    sim::host& a =
+        world.add({.name = "a", .memory_bytes_max = limit_bytes, .cache_bytes = unlimited_cache});
+    a.start().value();
+    for (std::size_t number = 0;; ++number) {
+        customer_file one;
+        for (int at = 0; at < 8; ++at) one.points[fmt::format("{:030}-{}", number, at)] = at;
+        if (!a->map(std::to_string(number)).put(one)) break;
+        world.run_ms(1);
+    }
+    BOOST_TEST(a->status()->state_bytes > limit_bytes * 9 / 10);
 }
 
 BOOST_AUTO_TEST_CASE(a_replay_makes_flat_records) {
-    const tests::set_variable mode("WEFT_FLAT_RECORDS", "new");
     sim::simulation world({});
     sim::host& a = world.add({.name = "a"});
     a.start().value();

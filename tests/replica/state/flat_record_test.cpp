@@ -4,7 +4,6 @@
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/state_image.hpp"
 #include "simulator/simulation.hpp"
-#include "tests/set_variable.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -291,9 +290,8 @@ BOOST_AUTO_TEST_CASE(copies_of_a_state_number_their_new_shapes_apart) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_sweep_flattens_a_record_before_it_packs_it) {
+BOOST_AUTO_TEST_CASE(the_sweep_packs_flat_records) {
     keyspace state;
-    state.flatten();
     for (std::uint64_t number = 1; number <= 100; ++number) {
         const std::string key = "k" + std::to_string(number);
         const std::array<std::string_view, 3> path{key, "inner", "n"};
@@ -302,8 +300,9 @@ BOOST_AUTO_TEST_CASE(the_sweep_flattens_a_record_before_it_packs_it) {
     }
     const auto image = image_of(state);
     const auto cache = std::make_shared<key_cache>(1U << 20U);
+    state.flatten();
     state.evict(cache, state.evictable_bytes() * 2 / 3, UINT64_MAX, 0);
-    BOOST_TEST((!flat_part(state).records().empty() && state.cold()->table().blocks().empty()));
+    BOOST_TEST((!flat_part(state).records().empty() && !state.cold()->table().blocks().empty()));
     state.check_invariants();
     state.evict(cache, 0, UINT64_MAX, 0);
     BOOST_TEST((flat_part(state).records().empty() && state.resident().empty()));
@@ -311,22 +310,21 @@ BOOST_AUTO_TEST_CASE(the_sweep_flattens_a_record_before_it_packs_it) {
     BOOST_TEST((image_of(state) == image));
 }
 
-BOOST_AUTO_TEST_CASE(replicas_flatten_only_in_the_mode_for_tests) {
-    for (const bool is_on : {false, true}) {
-        const tests::set_variable mode("WEFT_FLAT_RECORDS",
-                                       is_on ? std::optional<std::string>("1") : std::nullopt);
-        two_members all;
-        all.a->area("shop").map("k").put("n", 1).value();
-        all.world.run_ms(1'000);
-        for (sim::host* one : {&all.a, &all.b}) {
-            const frozen_state now = (*one)->area("shop").freeze().value();
-            BOOST_TEST((now.view().objects.decoded("k") != nullptr) == is_on);
-        }
+BOOST_AUTO_TEST_CASE(a_map_is_flat_at_all_members_if_one_change_has_written_several_fields) {
+    replica shop = a->area("shop");
+    for (const char* name : {"m", "n"}) shop.map("grown").put(name, 1).value();
+    shop.transact([](transaction& t) {
+            for (const char* name : {"m", "n"}) (void)t.map("whole").put(name, 1);
+        })
+        .value();
+    world.run_ms(1'000);
+    for (sim::host* one : {&a, &b}) {
+        const frozen_state now = (*one)->area("shop").freeze().value();
+        BOOST_TEST((now.view().objects.is_flat("whole") && !now.view().objects.is_flat("grown")));
     }
 }
 
 BOOST_AUTO_TEST_CASE(without_a_budget_the_memory_limit_counts_trees_and_shapes) {
-    const tests::set_variable mode("WEFT_FLAT_RECORDS", "1");
     sim::host& c = world.add({.name = "c", .cluster = "apart", .memory_bytes_max = 64U << 20U});
     c.start().value();
     auto beyond_trees = [&] {
@@ -335,17 +333,16 @@ BOOST_AUTO_TEST_CASE(without_a_budget_the_memory_limit_counts_trees_and_shapes) 
         return static_cast<std::int64_t>(now.memory_bytes - now.state_bytes);
     };
     for (int number = 0; number < 100; ++number)
-        c->map(std::to_string(number))
-            .put(std::string(1'000, 'n') + std::to_string(number), 1)
+        c->untyped(std::to_string(number))
+            .put({{std::string(1'000, 'n') + std::to_string(number), value(1)}, {"m", value(2)}})
             .value();
-    BOOST_TEST(beyond_trees() > 200'000);
+    BOOST_TEST(beyond_trees() > std::int64_t{limits::flat_shapes_free_bytes} - 3'000);
     for (int number = 0; number < 100; ++number) c->remove(std::to_string(number)).value();
     BOOST_TEST(std::abs(beyond_trees()) < 10'000);
 }
 
 BOOST_AUTO_TEST_CASE(areas_that_are_small_only_when_flat_stay_within_the_budget) {
     constexpr std::uint64_t budget_bytes = 400'000;
-    const tests::set_variable mode("WEFT_FLAT_RECORDS", "1");
     sim::host& c = world.add({.name = "c", .cluster = "apart", .cache_bytes = budget_bytes});
     c.start().value();
     for (int area = 0; area < 40; ++area) {

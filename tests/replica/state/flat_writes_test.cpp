@@ -5,7 +5,6 @@
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/undo_log.hpp"
 #include "simulator/simulation.hpp"
-#include "tests/set_variable.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -145,10 +144,8 @@ BOOST_AUTO_TEST_CASE(three_writers_and_rollbacks_give_the_states_and_conflicts_o
     }
 }
 
-BOOST_AUTO_TEST_CASE(updates_frozen_states_undo_and_rollbacks_read_the_same_in_both_modes) {
-    for (const bool is_on : {false, true}) {
-        const tests::set_variable mode("WEFT_FLAT_RECORDS",
-                                       is_on ? std::optional<std::string>("1") : std::nullopt);
+BOOST_AUTO_TEST_CASE(updates_frozen_states_undo_and_rollbacks_read_the_same_in_both_forms) {
+    for (const bool is_flat : {false, true}) {
         sim::simulation world({});
         sim::host& a = world.add({.name = "a"});
         sim::host& b = world.add({.name = "b", .join = {"sim:a"}});
@@ -161,6 +158,8 @@ BOOST_AUTO_TEST_CASE(updates_frozen_states_undo_and_rollbacks_read_the_same_in_b
         };
         auto orders = a->documents<order>("order:");
         const order first = bench::order_of(1);
+        orders.put("order:0", first).value(); // an area's first document is a tree
+        if (!is_flat) a->remove_wins_map("order:1").put({{"paid", true}}).value();
         orders.put("order:1", first).value();
         world.run_ms(3'000);
         const frozen_state before = a->freeze().value();
@@ -179,7 +178,7 @@ BOOST_AUTO_TEST_CASE(updates_frozen_states_undo_and_rollbacks_read_the_same_in_b
                         b->documents<order>("order:").get("order:1").value() == wanted));
         }
         BOOST_TEST((thawed == std::array{thawed_bytes(a), thawed_bytes(b)}));
-        BOOST_TEST(a->freeze()->view().objects.is_flat("order:1") == is_on);
+        BOOST_TEST(a->freeze()->view().objects.is_flat("order:1") == is_flat);
         BOOST_TEST((before.map("order:1").get<order>().value() == first));
 
         const auto refused = a->transact([&](transaction& t) -> result<void> {
