@@ -160,7 +160,7 @@ void write_list::apply_to(transaction& change) const {
     std::vector<std::string_view> path;
     std::optional<type_id> next_type;
     std::set<value> kept;
-    std::string_view attribute;
+    std::string attribute;
     for (position next; next.write < writes_.size();) {
         const position here = next;
         const write& one = writes_[here.write];

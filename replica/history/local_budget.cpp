@@ -24,10 +24,11 @@ void local_changes::count_memory(std::uint64_t undo_bytes) {
     if (!options_.memory) return;
     const cold_keys* cold = history_.objects().cold();
     const std::uint64_t reserved = cold != nullptr ? cold->reserved_bytes() : 0;
-    const std::uint64_t allocated = history_.state_bytes() - bytes_saved_under(options_, history_) +
-                                    bytes_of_shapes(history_.objects()) +
-                                    history_.own().pending_state_bytes();
-    counted_.count(*options_.memory, allocated + undo_bytes + reserved, reserved);
+    const std::uint64_t counted = history_.state_bytes() - bytes_saved_under(options_, history_) +
+                                  bytes_of_shapes(history_.objects()) +
+                                  history_.own().pending_state_bytes();
+    const std::uint64_t for_thawing = options_.cache ? 0 : history_.saved_bytes(); // in `counted`
+    counted_.count(*options_.memory, counted + undo_bytes + reserved, reserved + for_thawing);
 }
 
 std::uint64_t local_changes::state_bytes_in(std::uint64_t memory_bytes) const {

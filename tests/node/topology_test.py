@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import pathlib
+import signal
 import xml.etree.ElementTree
 
 from program import DATA, DONE, NO_NODE, USAGE, Case, Node, UnixConnection, eventually, main, run
@@ -235,14 +236,14 @@ class Live(Case):
         eventually("it is compared", lambda: "there: equal in 3 areas" in here.weft("verify", "--peer", "there").out)
         file = there.dir / "areas-0000000000000000.weft"
         there.stop()
-        office.stop()  # or it could have the area opened before the damage
+        office.process.send_signal(signal.SIGSTOP)  # or it could have the area opened before the damage
         data = file.read_bytes()
         there.start()
         with open(file, "r+b") as damaged:
             damaged.seek(data.index(mark[2_000:2_016].encode()))
             damaged.write(b"!" * 8)
         self.assertNotEqual(there.weft("get", "k", "--area", "a").returncode, DONE)
-        office.start()
+        office.process.send_signal(signal.SIGCONT)
         return here
 
     def names_the_damaged_area(self, here, *words):

@@ -253,3 +253,29 @@ def test_a_document_of_an_editor_is_read():
     with weft.open("editors", name="editors") as replica:
         replica["notes"] = {"yjs.a": bytes([1, 1, 7, 0, 4, 1, 1]) + b"t\x02hi\0"}
         assert (replica.ask("GET", "yjs/notes"), replica.ask("GET", "yjs/notes", root="t")) == ({"t": "hi"}, "hi")
+
+
+def test_new_dicts_read_the_same_as_dicts_that_replace_others(r, chance):
+    def some_dict(depth):
+        return {name: some_dict(depth + 1) if depth < 2 and chance.random() < 0.3
+                else chance.choice([1, "x" * 30, None, 2.5, b"\xff", [1, 2], {7}, "y" * 5_000])
+                for name in chance.sample("abcdef", chance.randint(1, 3))}
+
+    for number in range(100):
+        content = {"first": number, **some_dict(0)}
+        r[f"old:{number}"] = {"gone": 1}
+        r.update({f"new:{number}": content, f"old:{number}": content, f"last:{number}": content})
+        assert [r[f"{which}:{number}"].read() for which in ("new", "old", "last")] == [content] * 3
+
+
+def test_a_new_dict_takes_a_fraction_of_the_memory_of_one_that_has_grown(r):
+    def memory_of(prefix, *versions):
+        before = r.status()["memory_bytes"]
+        for content in versions:
+            r.update({f"{prefix}:{number}": content for number in range(300)})
+        for turn in range(2):  # the memory is counted in the step behind a write
+            r["turn"] = turn
+        return r.status()["memory_bytes"] - before
+
+    content = {f"field {at}": at for at in range(10)}
+    assert 0 < memory_of("whole", content) < memory_of("grown", {"field 0": 0}, content) / 3

@@ -54,6 +54,21 @@ namespace {
 
 constexpr std::size_t objects = 3'000;
 
+// It shares its memory with nothing.
+keyspace state_of_orders(bool as_trees) {
+    sim::simulation world({.seed = 1});
+    sim::host& a = world.add({.name = "a"});
+    a.start().value();
+    auto orders = a->documents<bench::order>("order:");
+    for (std::size_t at = 0; at < objects; ++at) {
+        orders.put(bench::order_key(at), bench::order_of(at)).value();
+        if (at % 100 == 0) world.run_ms(1);
+    }
+    keyspace out;
+    a->read([&](const keyspace& all) { out = as_trees ? all.whole() : all; }).value();
+    return out;
+}
+
 // A state that grows by one thing at a time.
 struct growing {
     author by{1};
@@ -156,16 +171,10 @@ BOOST_AUTO_TEST_CASE(state_bytes_are_the_memory_of_a_state_within_a_quarter) {
 }
 
 BOOST_AUTO_TEST_CASE(a_flat_order_takes_at_most_450_bytes) {
-    sim::simulation world({});
-    sim::host& a = world.add({.name = "a"});
-    a.start().value();
-    for (std::size_t i = 0; i < objects; ++i)
-        a->documents<bench::order>("order:").put(bench::order_key(i), bench::order_of(i)).value();
-    std::optional<keyspace> flat = a->freeze()->view().objects;
-    flat->flatten();
-    const auto counted = static_cast<double>(flat->memory_bytes());
+    keyspace flat = state_of_orders(false);
+    const auto counted = static_cast<double>(flat.memory_bytes());
     const std::int64_t before = allocated_bytes;
-    flat.reset();
+    flat = {};
     const auto freed = static_cast<double>(before - allocated_bytes);
     BOOST_TEST_MESSAGE("bytes of a flat order: " << freed / objects);
     BOOST_TEST(freed / objects <= 450);
@@ -205,19 +214,8 @@ BOOST_AUTO_TEST_CASE(nothing_is_counted_once_all_is_removed) {
     BOOST_TEST(all.by.state.state_bytes() == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(an_order_with_five_lines_allocates_less_than_2800_bytes) {
-    keyspace kept;
-    {
-        sim::simulation world({.seed = 1});
-        sim::host& a = world.add({.name = "a"});
-        BOOST_REQUIRE(a.start());
-        auto orders = a->documents<bench::order>("order:");
-        for (std::size_t at = 0; at < objects; ++at) {
-            BOOST_REQUIRE(orders.put(bench::order_key(at), bench::order_of(at)));
-            if (at % 100 == 0) world.run_ms(1);
-        }
-        BOOST_REQUIRE(a->read([&](const keyspace& all) { kept = all; }));
-    }
+BOOST_AUTO_TEST_CASE(an_order_with_five_lines_allocates_less_than_2800_bytes_as_a_tree) {
+    keyspace kept = state_of_orders(true);
     const std::int64_t before = allocated_bytes;
     kept = {};
     const std::int64_t each = (before - allocated_bytes) / std::int64_t{objects};
