@@ -64,7 +64,6 @@ void history::thaw(std::span<const operation> coming) {
 // between two operations. `hot_bytes` is what was evictable before the run.
 bool history::evict_within_run(std::uint64_t& hot_bytes, hlc stamp, bool replaying) {
     constexpr std::uint64_t growth_bytes_min = 2'048;
-    if (!options_.cache) return false;
     key_cache& cache = *options_.cache;
     const std::uint64_t goal_bytes = std::max(hot_bytes, cache.allowed_bytes(0));
     if (state_.evictable_bytes() <=

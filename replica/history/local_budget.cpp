@@ -68,7 +68,9 @@ result<void> local_changes::check_further(const operation& op) {
     if (device_.is_one) {
         if (auto good = check_on_device(op); !good) return good;
     }
-    return history_.objects().is_paged() ? check_unpacking(op.path.front()) : result<void>();
+    // Without a budget, the memory of thawed keys is counted already.
+    return options_.cache && history_.objects().is_paged() ? check_unpacking(op.path.front())
+                                                           : result<void>();
 }
 
 // A change may be rolled back, so none of its keys can be packed before it ends. A few bytes of operations

@@ -147,11 +147,14 @@ std::optional<replica_id> device_intake::take_some(session& s, inflow& from) {
     return std::nullopt;
 }
 
-// A device cannot know which keys a member has packed. So this time counts for its rate, but never shuts it
-// out.
+// A device cannot know which keys are flat or packed at a member. So this time counts for its rate, but never
+// shuts it out.
 std::int64_t device_intake::thaw_keys(const session& s, const shared_bytes& run) {
-    if (!history_.objects().packs_keys()) return 0;
+    constexpr std::uint64_t quick_operations = 256; // on flat keys, most of which then stay flat
+    const keyspace& state = history_.objects();
+    if (!state.is_paged()) return 0;
     const auto header = read_run_header(run.view);
+    if (header && !state.packs_keys() && header->end - header->first <= quick_operations) return 0;
     if (!header || header->first != history_.applied().at(header->origin) + 1 ||
         header->raw_bytes > limits::device_run_bytes_max ||
         header->end - header->first > limits::device_run_operations_max || why_no_room(s, {}))

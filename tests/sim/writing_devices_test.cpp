@@ -600,6 +600,31 @@ BOOST_AUTO_TEST_CASE(the_time_to_unpack_its_keys_does_not_shut_a_device_out) {
     BOOST_TEST(s.hub.count("device.shut_out") + s.other.count("device.shut_out") == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(nor_does_the_time_to_thaw_flat_records) {
+    writer_story s([](replica_options& of) { of.cache_bytes = unlimited_cache; });
+    s.add_in(s.tab, "a");
+    s.expect_confirmed(1);
+    auto put_in_all = [](replica area, const std::vector<untyped_field>& fields) {
+        BOOST_REQUIRE(area.transact([&](transaction& t) {
+            for (int at = 0; at < 300; ++at) (void)t.untyped("r" + std::to_string(at)).put(fields);
+        }));
+    };
+    put_in_all(s.hub->area("a"), {{"x", value(1)}, {"y", value(2)}});
+    s.run_ms(3'000);
+    for (host* member : {&s.hub, &s.other}) {
+        driver_of((*member)->area("a")).with_core([](core& c) {
+            if (!c.links.devices || c.links.devices->table().size() == 0) return;
+            c.links.devices->table().begin()->second.device->commons->processor_ns = [&c] {
+                return static_cast<std::int64_t>(c.state().cold()->thawed_bytes()) * 100'000;
+            };
+        });
+    }
+    put_in_all(s.tab->area("a"), {{"seen", value(true)}});
+    s.run_ms(10'000);
+    BOOST_TEST(s.hub->area("a").map("r299").get<bool>("seen").value().value_or(false));
+    BOOST_TEST(s.hub.count("device.shut_out") + s.other.count("device.shut_out") == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(a_device_that_ignores_its_credit_is_stopped_and_then_cut_off) {
     forger_story s;
     for (int i = 0; i < 60 && !s.liar.closed; ++i) {

@@ -311,6 +311,34 @@ BOOST_AUTO_TEST_CASE(dictionaries_with_keys_of_their_own_take_little_more_room_t
     BOOST_TEST(a->status()->state_bytes > limit_bytes * 9 / 10);
 }
 
+BOOST_AUTO_TEST_CASE(a_run_that_thaws_all_records_is_packed_while_it_is_applied) {
+    constexpr std::uint64_t budget_bytes = 1'000'000;
+    constexpr std::size_t count = 800;
+    sim::simulation world({});
+    sim::host& a = world.add({.name = "a", .cache_bytes = unlimited_cache});
+    sim::host& b = world.add({.name = "b", .join = {"sim:a"}, .cache_bytes = budget_bytes});
+    a.start().value();
+    b.start().value();
+    world.run_ms(3'000);
+    for (std::size_t at = 0; at < count; ++at)
+        a->map(bench::order_key(at)).put(bench::order_of(at)).value();
+    world.run_ms(3'000);
+    BOOST_REQUIRE(!b->freeze()->view().objects.packs_keys());
+
+    // Subscribers are told in the step that applies the run.
+    std::uint64_t held_bytes = 0;
+    b->subscribe_key(bench::order_key(count - 1), [&](const change_event&) {
+         held_bytes = b->freeze()->view().objects.evictable_bytes();
+     }).value();
+    a->transact([](transaction& t) {
+         for (std::size_t at = 0; at < count; ++at)
+             (void)t.map(bench::order_key(at)).put("seen", 1);
+     }).value();
+    world.run_ms(3'000);
+    BOOST_TEST(b->status()->state_bytes > 2 * budget_bytes);
+    BOOST_TEST((held_bytes > 0 && held_bytes < budget_bytes), held_bytes);
+}
+
 BOOST_AUTO_TEST_CASE(a_replay_makes_flat_records) {
     sim::simulation world({});
     sim::host& a = world.add({.name = "a"});
