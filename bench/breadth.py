@@ -84,6 +84,8 @@ def of_python(r: weft.Replica, peer: sqlite3.Connection, size: int) -> Rows:
     yield taken, lambda at: take_first(), taken
     yield "Python: first key", lambda at: next(iter(places)), first
     yield "Python: bool of a collection", lambda at: bool(places), first
+    yield "Python: read of a record", lambda at: r.map(f"r:{at}").read(), ""
+    yield "Python: field of a record", lambda at: r.map(f"r:{at}")["name"], ""
     yield "Python: bool of a map", lambda at: bool(r.map("map")), first
     yield "Python: first field of a map", lambda at: next(iter(r.map("map"))), first
     yield "Python: first element of a set", lambda at: next(iter(r.set("set"))), first

@@ -74,6 +74,37 @@ std::optional<weft_value> content_of(value_tree& tree, const found_object& of, b
     return typed_content(tree, {&of.around, &of.there, of.type}, of.path, of.now.conflicts);
 }
 
+// As typed_content, but in place. Nothing unless the flat map has only plain registers and such maps.
+std::optional<weft_value> flat_content(value_tree& tree, const map_view& map) {
+    std::vector<std::pair<std::string_view, weft_value>> all;
+    bool is_plain = true;
+    map.for_each([&](const field_view& one) {
+        std::optional<weft_value> content;
+        if (one.is_flat_write() && one.type() == type_id{}) content = tree.scalar(one.written());
+        if (one.type().kind == type_kind::map) content = flat_content(tree, one.map());
+        is_plain = is_plain && content;
+        if (is_plain) all.emplace_back(one.name(), *content);
+    });
+    if (!is_plain) return std::nullopt;
+    return named(tree,
+                 tree.fields(all, [](std::string_view, const weft_value& made) { return made; }),
+                 {type_kind::map});
+}
+
+// A flat record, or one of its registers. Nothing if that has to be read as a tree.
+std::optional<weft_value> read_flat(value_tree& tree, const state_view& now,
+                                    std::span<const std::string_view> path, bool with_items) {
+    if (path.size() > 1) {
+        const std::optional<value> content = shown_flat_register(now, path, {});
+        return content && !content->is_absent() ? std::optional(tree.scalar(*content))
+                                                : std::nullopt;
+    }
+    const map_view map(now.objects.flat_map_of(path[0]));
+    if (!map || now.conflicts.rules().has_bounds()) return std::nullopt;
+    return with_items ? flat_content(tree, map)
+                      : named(tree, tree.text({}, WEFT_OBJECT), {type_kind::map});
+}
+
 [[noreturn]] void refuse_early(const std::string& what) {
     throw error{errc::not_here_yet, what + " yet: this replica awaits the state of its peers"};
 }
@@ -223,18 +254,23 @@ private:
         if (part_ != nullptr) return *part_;
         return call_->area();
     }
-    // The most common reads take no lock: a key with a register that no rule decides, and the type of a flat
-    // record.
+    // The most common reads take no lock: a key with a register that no rule decides, a flat record, and one
+    // of its fields.
     bool read_quickly(value_tree& into, bool with_items) {
-        if (!call_ || is_of_area() || path_[1] != nullptr) return false;
-        const std::string_view key = path_[0];
-        must(call_->area().read_object(key, [&](const state_view& now) {
+        if (!call_ || is_of_area() || (path_[1] != nullptr && path_[2] != nullptr)) return false;
+        const bool has_field = path_[1] != nullptr;
+        const std::array<std::string_view, 2> names{path_[0], has_field ? path_[1] : ""};
+        const auto path = std::span(names).first(has_field ? 2 : 1);
+        const bool is_synced = call_->area().check_synced().has_value();
+        must(call_->area().read_object(path[0], [&](const state_view& now) {
             const type_id type{type_kind::lww_register};
-            const object* there = now.objects.find({&key, 1}, type);
-            if (there != nullptr && !now.conflicts.read({&key, 1}, type, *there->writes()))
+            const object* there = has_field ? nullptr : now.objects.find(path, type);
+            if (there == nullptr) {
+                if (is_synced)
+                    into.root = read_flat(into, now, path, with_items).value_or(weft_value{});
+            } else if (!now.conflicts.read(path, type, *there->writes())) {
                 into.root = into.scalar(latest(*there->writes())->payload.content);
-            if (there == nullptr && !with_items && now.objects.is_flat(key))
-                into.root = named(into, into.text({}, WEFT_OBJECT), {type_kind::map});
+            }
         }));
         return into.root.data != nullptr;
     }

@@ -335,8 +335,9 @@ field_view stored_fields::field_of_value(std::string_view name, former_fields fo
 
 const value* stored_fields::value_of(std::string_view name, former_fields former,
                                      value& made) const {
-    if (former.empty() && (rules_ == nullptr || !rules_->rules().has_bounds()) &&
-        opened_ == nullptr) {
+    // Whether a bound may apply depends only on the key and the last name.
+    if (former.empty() && opened_ == nullptr &&
+        (rules_ == nullptr || !rules_->rules().may_bound(std::array{top_.front(), name}, {}))) {
         if (const value* usual = map_.plain_value(name, made)) return usual;
     }
     const field_view newest = former.empty() ? find(name) : field_of_value(name, former);

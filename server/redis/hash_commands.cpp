@@ -17,6 +17,21 @@ std::optional<value> flat_field_at(redis_database& in, std::string_view key,
     return out;
 }
 
+bool lacks_flat_field(redis_database& in, std::string_view key, std::string_view name) {
+    const map_view hash(in.state().objects.flat_map_of(key));
+    return hash && !hash.find(name);
+}
+
+// No rule hides a field of a flat record.
+std::size_t count_fields(redis_database& in, std::string_view key) {
+    const map_view flat(in.state().objects.flat_map_of(key));
+    if (!flat)
+        return redis_elements(in.find_as(key, redis_type::hash), &in.state().conflicts).size();
+    std::size_t out = 0;
+    flat.for_each([&out](const field_view&) { ++out; });
+    return out;
+}
+
 // The content of a field. It is valid until the next write.
 struct found_field {
     // Without `needs_entry`, `there` may stay null.
@@ -26,6 +41,7 @@ struct found_field {
             content = &(made = std::move(*flat));
             return;
         }
+        if (lacks_flat_field(in, key, name)) return;
         const child_entry* hash = in.find_as(key, redis_type::hash);
         there = hash == nullptr ? nullptr
                                 : first_shown(hash->value.as<map_store>(), {&key, 1}, name,
@@ -47,6 +63,7 @@ struct found_field {
 };
 
 const child_entry* field_at(redis_database& in, std::string_view key, std::string_view name) {
+    if (lacks_flat_field(in, key, name)) return nullptr;
     const child_entry* hash = in.find_as(key, redis_type::hash);
     return hash == nullptr
                ? nullptr
@@ -183,11 +200,7 @@ constexpr std::array hash_table = std::to_array<redis_command>({
      [](redis_call& c) { found_field(c.db(), c.key(1), c.field(2)).answer(c.out); }},
     {"hmget", -3, reads, get_fields},
     {"hdel", -3, writes, delete_fields},
-    {"hlen", 2, reads,
-     [](redis_call& c) {
-         const child_entry* hash = c.db().find_as(c.key(1), redis_type::hash);
-         c.out.count(redis_elements(hash, &c.db().state().conflicts).size());
-     }},
+    {"hlen", 2, reads, [](redis_call& c) { c.out.count(count_fields(c.db(), c.key(1))); }},
     {"hexists", 3, reads,
      [](redis_call& c) { c.out.truth(field_at(c.db(), c.key(1), c.field(2)) != nullptr); }},
     {"hstrlen", 3, reads,
