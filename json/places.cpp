@@ -73,8 +73,8 @@ result<place_below> walk_below(const object_scope& in, std::string_view key,
             out.at.inspect([&](const state_view& now, std::span<const std::string_view> path) {
                 is_sorted_set =
                     is_sorted_set || (now.objects.resident().may_hold(type_kind::sorted_set) &&
-                                      now.objects.find(path, {type_kind::map}) == nullptr &&
-                                      now.objects.find(path, {type_kind::sorted_set}) != nullptr);
+                                      now.objects.find(path, {type_kind::sorted_set}) != nullptr &&
+                                      now.objects.find(path, {type_kind::map}) == nullptr);
             });
         if (was_read && is_sorted_set)
             return place_below{out.at.field(member_name(*member)), out.list};

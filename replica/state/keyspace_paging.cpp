@@ -7,7 +7,7 @@ cold_keys* keyspace::cold_pointer::copy_of(const cold_keys& other) { return new 
 void keyspace::cold_deleter::operator()(cold_keys* old) const { delete old; }
 
 const keyspace& keyspace::paged_holder_of(std::string_view key) const {
-    return cold_->holder_of(*this, key);
+    return cold_->packs_keys() || has_flat(key) ? cold_->holder_of(*this, key) : *this;
 }
 
 const map_store& keyspace::paged_root_of(std::span<const std::string_view> path,
@@ -19,11 +19,13 @@ const map_store& keyspace::paged_root_of(std::span<const std::string_view> path,
 }
 
 bool keyspace::has_flat(std::string_view key) const {
-    return cold_->flat().records().find(child_ref{key, {}}) != nullptr;
+    const flat_keys::record_map& all = cold_->flat().records();
+    return !all.empty() && all.find(child_ref{key, {}}) != nullptr;
 }
 
 flat_map keyspace::flat_map_of(std::string_view key) const {
-    const flat_record* record = cold_ ? cold_->flat().records().find(child_ref{key, {}}) : nullptr;
+    if (!cold_ || cold_->flat().records().empty()) return {};
+    const flat_record* record = cold_->flat().records().find(child_ref{key, {}});
     return record == nullptr ? flat_map() : flat_map(record->content(), cold_->flat().tables());
 }
 

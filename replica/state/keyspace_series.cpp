@@ -61,18 +61,17 @@ type_id type_of_key(const operation& op) {
 }
 
 // Null if the next operation has to be applied.
-const built_step* keyspace::series::next_built(const stamped_dot& at) {
+[[gnu::always_inline]] inline const built_step*
+keyspace::series::next_built(const stamped_dot& at) {
     if (on_key_ == 0) {
         const operation& first = left_.front();
         for (on_key_ = 1; on_key_ < building_ && same_name(left_[on_key_].path[0], first.path[0]);)
             ++on_key_;
         built_.clear();
         // A map that begins with one field mostly grows field by field.
-        if (on_key_ > 1 && first.path.size() > 1 && !first.in_document &&
-            into_.may_build(first.path[0]))
+        if (on_key_ > 1 && !first.in_document && into_.may_build(first.path[0]))
             built_ = into_.build(left_.first(on_key_), at, nullptr);
     }
-    --building_;
     --on_key_;
     return built_.empty() ? nullptr : &built_[built_.size() - 1 - on_key_];
 }
@@ -83,7 +82,11 @@ contested keyspace::series::take(dot at, hlc stamp, const version_vector& depend
     const auto* where = next_ < fetched_ ? &(*places_)[next_] : nullptr;
     ++next_;
     operation& op = left_.front();
-    const built_step* built = building_ > 0 ? next_built({at, stamp}) : nullptr;
+    const built_step* built = nullptr;
+    if (building_ > 0) {
+        if (on_key_ > 0 || op.path.size() > 1) built = next_built({at, stamp});
+        --building_;
+    }
     left_ = left_.subspan(1);
     if (built != nullptr) [[unlikely]] {
         last_ = nullptr;

@@ -387,7 +387,7 @@ std::optional<stored_fields> stored_fields::whole(std::string_view name) const {
 std::vector<stored_fields> stored_fields::list(std::string_view name) const {
     std::vector<stored_fields> out;
     auto add_flat = [&](item_id item, const flat_map& map, std::size_t count) {
-        out.reserve(count);
+        if (out.empty()) out.reserve(count);
         stored_fields& one = out.emplace_back(map_view(map), top_, rules_, *failure_, left_out_);
         one.above_ = this;
         one.made_name_.emplace();

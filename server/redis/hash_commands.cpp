@@ -63,7 +63,6 @@ struct found_field {
 };
 
 const child_entry* field_at(redis_database& in, std::string_view key, std::string_view name) {
-    if (lacks_flat_field(in, key, name)) return nullptr;
     const child_entry* hash = in.find_as(key, redis_type::hash);
     return hash == nullptr
                ? nullptr
@@ -79,7 +78,7 @@ void answer_field(redis_call& c, const child_entry& hash, const child_entry& fie
 // False, with nothing done, unless the hash is new and becomes a flat record.
 bool put_new_hash(redis_call& c) {
     const std::size_t count = (c.size() / 2) - 1;
-    if (count < 2 || count > limits::flat_fields_max || !c.db().state().objects.may_build(c.key(1)))
+    if (count > limits::flat_fields_max || !c.db().state().objects.may_build(c.key(1)))
         return false;
     std::vector<untyped_field> fields;
     fields.reserve(count);
@@ -95,11 +94,12 @@ std::size_t put_fields(redis_call& c) {
         (void)c.field(at);
         check_value_size(c.args[at + 1].size());
     }
-    if (put_new_hash(c)) return (c.size() / 2) - 1;
+    if (c.size() > 4 && put_new_hash(c)) return (c.size() / 2) - 1;
     std::size_t added = 0;
     for (std::size_t at = 2; at < c.size(); at += 2) {
         std::string_view name = c.field(at);
-        const bool is_flat = flat_field_at(c.db(), key, name).has_value();
+        const bool is_flat =
+            c.db().state().objects.is_flat(key) && flat_field_at(c.db(), key, name);
         const child_entry* there = is_flat ? nullptr : field_at(c.db(), key, name);
         added += !is_flat && there == nullptr ? 1 : 0;
         c.db().put({key, name}, there, c.content(at + 1));

@@ -120,7 +120,6 @@ read_scope* cold_keys::scope_of(const keyspace& of) {
 
 // NOLINTBEGIN(bugprone-return-const-ref-from-parameter): `of` owns this object
 const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) const {
-    if (!packs_keys() && flat_.records().find(child_ref{key, {}}) == nullptr) return of;
     if (read_scope* scope = scope_of(of)) {
         const read_scope::pinned* last = scope->newest_;
         if (last == nullptr) return scope->pin(key, decoded(key));

@@ -20,7 +20,7 @@ void flat_keys::add(std::string_view key, byte_view content, std::uint64_t state
     memory_bytes_ += memory_of_flat_key(key, added);
 }
 
-void flat_keys::replace(std::string_view key, flat_record fresh) {
+[[gnu::flatten]] void flat_keys::replace(std::string_view key, flat_record fresh) {
     flat_record& there = *records_.find(child_ref{key, {}});
     memory_bytes_ += memory_of_flat_key(key, fresh) - memory_of_flat_key(key, there);
     there = std::move(fresh);

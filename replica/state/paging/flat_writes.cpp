@@ -26,16 +26,16 @@ path_hash hash_of_path(std::span<const std::string_view> path, type_id type) {
 class record_edit {
 public:
     record_edit(flat_record old, flat_tables& tables)
-        : record(std::move(old)), numbers(tables), tables_(&tables) {}
+        : record(std::move(old)), numbers(tables), tables_(&tables),
+          top_(record.content(), tables) {}
 
     // Both give false if the tree has to apply the operation.
     [[nodiscard]] bool write(const operation& op, const value& argument, const operation_seen& seen,
                              hlc stamp) {
-        const flat_map top(record.content(), *tables_);
         short_vector<byte_view, 4> moving;
-        const auto cell = top.locate(op.path.subspan(1), op.type, &moving);
+        const auto cell = top_.locate(op.path.subspan(1), op.type, &moving);
         if (!cell || cell->form != cell_form::write) return false;
-        old_dot_ = top.dot_in(cell->content);
+        old_dot_ = top_.dot_in(cell->content);
         if (!seen.covers(old_dot_.at)) return false;
         old_value_ = flat_map::value_in(cell->content);
 
@@ -45,16 +45,15 @@ public:
                          old_value_.allocated_bytes()});
         byte_writer fresh;
         fresh.reserve(argument.content_bytes() + 48);
-        write_flat_dot(fresh, {seen.at, stamp}, top.base(), numbers);
+        write_flat_dot(fresh, {seen.at, stamp}, top_.base(), numbers);
         encode(fresh, argument);
         return replace(cell->content, moving, fresh.view());
     }
 
     // A document's creations learn of each writer.
     [[nodiscard]] bool note_writer(std::string_view key, const operation_seen& seen) {
-        const flat_map top(record.content(), *tables_);
         short_vector<byte_view, 4> moving;
-        const auto cell = top.locate({&creations_field, 1}, creations_type, &moving);
+        const auto cell = top_.locate({&creations_field, 1}, creations_type, &moving);
         if (!cell) return false;
         byte_reader in(cell->content);
         creation_store made = creation_store::decode_from(in);
@@ -71,7 +70,9 @@ public:
         growth.subtract(weigh(here, *old_creations_));
         byte_writer fresh;
         made.encode_to(fresh);
-        return replace(cell->content, moving, fresh.view());
+        if (!replace(cell->content, moving, fresh.view())) return false;
+        top_ = flat_map(record.content(), *tables_);
+        return true;
     }
 
     // These are the steps that the tree would have noted. So a rollback thaws the key.
@@ -100,6 +101,7 @@ private:
     }
 
     const flat_tables* tables_;
+    flat_map top_;                    // of `record`, until the write
     std::uint64_t counted_bytes_ = 0; // of `growth`, in `record`
     stamped_dot old_dot_;
     value old_value_;
@@ -166,8 +168,9 @@ void cold_keys::add_built(keyspace& of, std::string_view key, byte_view content,
 bool cold_keys::overwrite(keyspace& of, const operation& op, const value& argument,
                           const operation_seen& seen, hlc stamp, undo_log* undo) {
     const std::string_view key = op.path[0];
-    if (op.what != action::write || op.path.size() == 1 || op.moment != 0 ||
-        argument.content_bytes() > limits::flat_record_bytes_max || key == sweep_.last_written)
+    if (flat_.records().empty() || op.what != action::write || op.path.size() == 1 ||
+        op.moment != 0 || argument.content_bytes() > limits::flat_record_bytes_max ||
+        key == sweep_.last_written)
         return false;
     const flat_record* old = flat_.records().find(child_ref{key, {}});
     if (old == nullptr) return false;
