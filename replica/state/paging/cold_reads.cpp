@@ -14,6 +14,17 @@ read_scope*& innermost_scope() {
     return scope;
 }
 
+// As cold_keys::skip_records, where all keys up to `end` are flat.
+std::size_t skip_flat_keys(const flat_keys& all, std::string& first, std::string_view end,
+                           std::size_t most) {
+    std::size_t out = 0;
+    const flat_keys::record_map::entry* last = nullptr;
+    for (auto at = all.from(first), stop = all.from(end); at != stop && out < most; ++at, ++out)
+        last = &*at;
+    if (last != nullptr) first = std::string(last->key.name()) + '\0';
+    return out;
+}
+
 } // namespace
 
 // Most scopes read one key, and so need no map.
@@ -200,12 +211,18 @@ scan_window cold_keys::scan_block(std::string_view first, std::string_view end) 
 scan_window cold_keys::scan_flat(std::string_view first, std::string_view end) const {
     if (end_before_flat(first, end) == end) return {};
     record_run run;
-    for_each(
-        first, [&](std::string_view key) { return key >= end; },
-        [&](const packed_key& one) {
-            if (one.is_flat()) run.records.push_back(one);
-            return one.is_flat() && run.records.size() < 2 * usual_run_records;
-        });
+    run.records.reserve(usual_run_records);
+    auto take = [&](const packed_key& one) {
+        if (one.is_flat()) run.records.push_back(one);
+        return one.is_flat() && run.records.size() < usual_run_records;
+    };
+    if (table_.blocks().empty()) {
+        auto at = flat_.from(first);
+        while (at != flat_.records().end() && at->key.name() < end && take(flat_.as_cold(*at)))
+            ++at;
+    } else {
+        for_each(first, [&](std::string_view key) { return key >= end; }, take);
+    }
     if (run.records.empty()) return {};
     scan_window out;
     out.entries.next = std::string(run.records.back().key) + '\0';
@@ -218,7 +235,8 @@ scan_window cold_keys::scan(const keyspace& of, std::string_view first,
     const auto hot = of.root_.children().lower_bound(child_ref{first, before_all_types});
     const std::string_view cold_end =
         hot == key_window::place() ? end : std::min(end, hot->key.name());
-    scan_window out = scan_block(first, end_before_flat(first, cold_end));
+    scan_window out;
+    if (packs_keys()) out = scan_block(first, end_before_flat(first, cold_end));
     if (!out.run) out = scan_flat(first, cold_end);
     if (!out.run) out.entries = window(of, first, end, {}, &packed_key::is_record);
     if (out.entries.next >= end) out.entries.next.clear();
@@ -227,16 +245,16 @@ scan_window cold_keys::scan(const keyspace& of, std::string_view first,
 
 std::size_t cold_keys::skip_records(const keyspace& of, std::string& first, std::string_view end,
                                     std::size_t most) const {
+    if (const auto hot = of.root_.children().lower_bound(child_ref{first, before_all_types});
+        hot != key_window::place())
+        end = std::min(end, hot->key.name());
     const block_table::block_map& blocks = table_.blocks();
     auto at = blocks.lower_bound(child_ref{first, {}});
-    if (at == blocks.end()) return 0;
+    if (at == blocks.end()) return first < end ? skip_flat_keys(flat_, first, end, most) : 0;
     if (const auto* before = blocks.last_below(at->key);
         !at->value.has_one_key &&
         (before == nullptr || first != std::string(before->key.name()) + '\0'))
         return 0; // the block may begin before `first`
-    if (const auto hot = of.root_.children().lower_bound(child_ref{first, before_all_types});
-        hot != key_window::place())
-        end = std::min(end, hot->key.name());
     if (const auto written = written_.lower_bound(child_ref{first, {}}); written != written_.end())
         end = std::min(end, written->key.name());
     end = end_before_flat(first, end);
