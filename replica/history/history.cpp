@@ -410,8 +410,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
     version_vector& seen = dependencies_.open(run.header.origin);
     keyspace::series left(state_, run.operations);
     const bool is_of_device = is_device_name(from.who.member);
-    const bool evicts = state_.is_paged() && options_.cache && !options_.cache->exempts(state_) &&
-                        !revisits_keys(run.operations);
+    const bool evicts = state_.packs_keys() && !revisits_keys(run.operations);
     std::uint64_t hot_bytes = evicts ? state_.evictable_bytes() : 0;
     std::string_view last_key;
     for (const change_view& change : run.changes) {

@@ -9,11 +9,6 @@
 namespace weft {
 namespace {
 
-// Without a budget, flat keys count as trees. Writes can thaw all of them, and a closed area counts so, too.
-std::uint64_t bytes_saved_under(const engine_options& options, const history& of) {
-    return options.cache ? of.saved_bytes() : 0;
-}
-
 std::uint64_t bytes_of_shapes(const keyspace& state) {
     return state.is_paged() ? state.cold()->flat().tables().memory_bytes() : 0;
 }
@@ -24,16 +19,15 @@ void local_changes::count_memory(std::uint64_t undo_bytes) {
     if (!options_.memory) return;
     const cold_keys* cold = history_.objects().cold();
     const std::uint64_t reserved = cold != nullptr ? cold->reserved_bytes() : 0;
-    const std::uint64_t counted = history_.state_bytes() - bytes_saved_under(options_, history_) +
+    const std::uint64_t counted = history_.state_bytes() - history_.saved_bytes() +
                                   bytes_of_shapes(history_.objects()) +
                                   history_.own().pending_state_bytes();
-    const std::uint64_t for_thawing = options_.cache ? 0 : history_.saved_bytes(); // in `counted`
+    const std::uint64_t for_thawing = cold != nullptr ? cold->spared_bytes() : 0; // in `counted`
     counted_.count(*options_.memory, counted + undo_bytes + reserved, reserved + for_thawing);
 }
 
 std::uint64_t local_changes::state_bytes_in(std::uint64_t memory_bytes) const {
-    std::uint64_t all =
-        std::min(memory_bytes, UINT64_MAX / 2) + bytes_saved_under(options_, history_);
+    std::uint64_t all = std::min(memory_bytes, UINT64_MAX / 2) + history_.saved_bytes();
     // The system's limit can drop faster than keys are packed. Writers then pack more than they add.
     if (options_.cache && options_.memory->is_of_system() &&
         !options_.cache->exempts(history_.objects()))
@@ -68,9 +62,7 @@ result<void> local_changes::check_further(const operation& op) {
     if (device_.is_one) {
         if (auto good = check_on_device(op); !good) return good;
     }
-    // Without a budget, the memory of thawed keys is counted already.
-    return options_.cache && history_.objects().is_paged() ? check_unpacking(op.path.front())
-                                                           : result<void>();
+    return history_.objects().packs_keys() ? check_unpacking(op.path.front()) : result<void>();
 }
 
 // A change may be rolled back, so none of its keys can be packed before it ends. A few bytes of operations

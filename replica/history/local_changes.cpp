@@ -155,8 +155,8 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
             [[unlikely]] {
             room = state_bytes_in(room);
             further_checks_.unpacked = {};
-            further_checks_.are_due = device_.is_one || further_checks_.disk ||
-                                      (options_.cache && history_.objects().is_paged());
+            further_checks_.are_due =
+                device_.is_one || further_checks_.disk || history_.objects().packs_keys();
         }
         allowed_bytes_ = std::min(allowed_bytes_, room);
     }

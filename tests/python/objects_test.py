@@ -266,16 +266,3 @@ def test_new_dicts_read_the_same_as_dicts_that_replace_others(r, chance):
         r[f"old:{number}"] = {"gone": 1}
         r.update({f"new:{number}": content, f"old:{number}": content, f"last:{number}": content})
         assert [r[f"{which}:{number}"].read() for which in ("new", "old", "last")] == [content] * 3
-
-
-def test_a_new_dict_takes_a_fraction_of_the_memory_of_one_that_has_grown(r):
-    def memory_of(prefix, *versions):
-        before = r.status()["memory_bytes"]
-        for content in versions:
-            r.update({f"{prefix}:{number}": content for number in range(300)})
-        for turn in range(2):  # the memory is counted in the step behind a write
-            r["turn"] = turn
-        return r.status()["memory_bytes"] - before
-
-    content = {f"field {at}": at for at in range(10)}
-    assert 0 < memory_of("whole", content) < memory_of("grown", {"field 0": 0}, content) / 3

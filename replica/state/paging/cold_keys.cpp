@@ -80,7 +80,7 @@ void cold_keys::begin_packing(std::shared_ptr<key_cache> cache) {
 
 std::uint64_t cold_keys::hot_bytes(const keyspace& of) const {
     return of.state_bytes() - weight_.state_bytes + (written_.size() * written_key_bytes) +
-           flat_.memory_bytes();
+           flat_weight_.state_bytes;
 }
 
 std::uint64_t cold_keys::evictable_bytes(const keyspace& of) const {

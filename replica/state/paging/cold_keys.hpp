@@ -138,11 +138,16 @@ public:
     void set_sink(std::shared_ptr<block_sink> sink) { table_.set_sink(std::move(sink)); }
     void set_listener(sibling_listener* listener) { listener_.one = listener; }
     [[nodiscard]] const unpackable_memory& staying() const { return sweep_.staying.all(); }
-    // Of the hot and flat keys, and of what the indexes have in memory.
+    // Of the hot and flat keys, and of what the indexes have in memory. Here and below a flat key counts as
+    // a tree, because a write can thaw it, and a start loads it as one.
     [[nodiscard]] std::uint64_t evictable_bytes(const keyspace& of) const;
     // Without the tables of the flat keys, which may be larger than the keys were as trees.
     [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
         return hot_bytes(of) + table_.memory_bytes();
+    }
+    // How much of that is not allocated, because keys are flat.
+    [[nodiscard]] std::uint64_t spared_bytes() const {
+        return flat_weight_.state_bytes - std::min(flat_weight_.state_bytes, flat_.memory_bytes());
     }
     // Of the large keys that wait for the end of their time.
     [[nodiscard]] std::uint64_t large_bytes() const { return sweep_.large_bytes; }

@@ -172,7 +172,7 @@ BOOST_AUTO_TEST_CASE(state_bytes_are_the_memory_of_a_state_within_a_quarter) {
 
 BOOST_AUTO_TEST_CASE(a_flat_order_takes_at_most_450_bytes) {
     keyspace flat = state_of_orders(false);
-    const auto counted = static_cast<double>(flat.memory_bytes());
+    const auto counted = static_cast<double>(flat.memory_bytes() - flat.cold()->spared_bytes());
     const std::int64_t before = allocated_bytes;
     flat = {};
     const auto freed = static_cast<double>(before - allocated_bytes);
