@@ -1,6 +1,7 @@
 #include "bench/support/orders.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/state/conflicts.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 #include "simulator/simulation.hpp"
 #include "tests/replica/operations.hpp"
 #include "tests/sanitized.hpp"
