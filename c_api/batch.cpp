@@ -9,7 +9,7 @@
 #include "json/text.hpp"
 #include "json/values.hpp"
 
-#include <fmt/format.h>
+#include <fmt/format.h> // IWYU pragma: keep
 
 #include <set>
 
@@ -44,6 +44,7 @@ void retain(transaction& to, std::span<const std::string_view> path, const std::
     const transaction::blind_reads of_names(to);
     place_below place = place_of(to, path);
     std::vector<value> gone;
+    // NOLINTNEXTLINE(bugprone-invalid-enum-default-initialization): none if there is no object
     type_kind kind{};
     visit_object(place.at, [&](const found_object& found) {
         kind = found.type.kind;
