@@ -4,6 +4,7 @@
 #include "recovery/archive/area_backup_run.hpp"
 #include "recovery/archive/attachment_copy.hpp"
 #include "recovery/archive/backup_marker.hpp"
+#include "recovery/archive/counted_worker.hpp"
 #include "recovery/archive/delayed_steps.hpp"
 #include "recovery/archive/expiry.hpp"
 #include "recovery/archive/part_queue.hpp"
@@ -61,28 +62,6 @@ std::vector<origin_state> heads_in(const image_header& header) {
     for (const image_origin& o : header.origins) out.push_back({o.id, o.counter, o.last});
     return out;
 }
-
-// Reports each job that begins (1) or ends (-1), whoever runs it. `by` may outlive this worker.
-class counted_worker final : public worker {
-public:
-    counted_worker(std::shared_ptr<worker> by, std::function<void(int)> changed)
-        : by_(std::move(by)),
-          changed_(std::make_shared<std::function<void(int)>>(std::move(changed))) {}
-
-    void run(std::function<void()> job, std::function<void()> done) override {
-        (*changed_)(1);
-        by_->run(std::move(job), [weak = std::weak_ptr(changed_), done = std::move(done)] {
-            auto changed = weak.lock();
-            if (!changed) return;
-            (*changed)(-1);
-            done();
-        });
-    }
-
-private:
-    std::shared_ptr<worker> by_;
-    std::shared_ptr<std::function<void(int)>> changed_;
-};
 
 class backup_job : public std::enable_shared_from_this<backup_job> {
 public:
@@ -189,9 +168,19 @@ private:
 
     // ---- changes
 
+    // An archive gets its older runs first. If the disk were lost before they came, the backup's runs would
+    // lie behind a hole that nobody has noted. The backup itself needs none of them, so it goes on either way.
     void ship() {
         auto engine = engine_.lock();
         if (!engine) return;
+        if (!archives_here(*engine)) return ship_since_base();
+        if (!older_runs_)
+            older_runs_ = std::make_shared<run_shipper>(engine, *worker_, repository_, 0);
+        older_runs_->ship([this](const result<void>&) { ship_since_base(); });
+    }
+
+    void ship_since_base() {
+        auto engine = engine_.lock();
         if (!runs_) runs_ = std::make_shared<run_shipper>(engine, *worker_, repository_, 0, base_);
         runs_->ship([this](const result<void>& shipped) {
             if (has_healed_since(*engine_.lock(), vector_of(base_)))
@@ -669,6 +658,7 @@ private:
 
     std::vector<origin_state> base_; // of the backup that this one builds on
     std::optional<listed_backup> base_backup_;
+    std::shared_ptr<run_shipper> older_runs_;
     std::shared_ptr<run_shipper> runs_;
 
     std::shared_ptr<area_backup_run> area_run_;

@@ -82,6 +82,32 @@ BOOST_FIXTURE_TEST_CASE(the_loss_of_the_first_changes_is_found_beside_a_later_ba
     BOOST_TEST((missing.size() == 1 && missing.front().first == 1));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_backup_ahead_of_the_archive_leaves_no_hole_when_the_disk_is_lost,
+                        archiving_office) {
+    must_be(hub.stop());
+    hub.options().archive.interval_ms = 60'000;
+    start(hub);
+    const auto write = [&] {
+        add_to(hub, "n");
+        add_in(hub, "site");
+    };
+    write();
+    run_ms(70'000);
+    write();
+    must_be(backup(hub, {.kind = backup_kind::full}));
+    write();
+    must_be(backup(hub, {.kind = backup_kind::incremental}));
+    hub.kill(true);
+    hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
+    must_be(restore_to(hub.directory(), {.replace = "hub"}));
+    start(hub);
+    run_ms(200'000);
+    BOOST_TEST(count_in(hub, "site") == 3);
+    must_be(hub.stop());
+    expect_verified();
+    BOOST_TEST(must_be(find_holes(*store.open())).gaps.empty());
+}
+
 BOOST_FIXTURE_TEST_CASE(a_member_that_awaits_areas_makes_no_backup, archiving_office) {
     add_in(hub, "site");
     bytes noise(100'000);
