@@ -1,6 +1,7 @@
 #include "recovery/archive/repository.hpp"
 
 #include "base/shell_word.hpp"
+#include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/expiry.hpp"
 #include "recovery/archive/foreign_objects.hpp"
@@ -333,7 +334,9 @@ result<repository::coverage> repository::covered(const version_vector& from,
                 reached = packs->reach({{e.replica, gone}}).at(e.replica);
         }
 
-        out.upto.advance(e.replica, std::max(reached, floor));
+        // Behind a gap, the repository may have the log's runs all the same.
+        out.upto.advance(e.replica,
+                         packs->reach({{e.replica, std::max(reached, floor)}}).at(e.replica));
         for (const auto& [origin, some] : packs->all()) {
             for (const pack_name& one : some)
                 out.packs.add_part(packs->object_of(one), one.end - 1, one.last);
@@ -378,12 +381,16 @@ result<version_vector> repository::expired_runs() {
     return out;
 }
 
-// Runs that no moment needs leave no gap.
+// Runs that no moment needs leave no gap. Nor do those that a mark covers: they came, or were noted before it.
 result<void> repository::note_gaps_before(const version_vector& floor) {
     const auto expired = expired_runs();
     if (!expired) return fail(expired.error());
+    auto archive = archive_reader::open(*store_);
+    const auto read = archive ? archive->marked(UINT64_MAX) : fail(archive.error());
+    if (!read && is_transient(read.error())) return fail(read.error());
+    const version_vector marked = read.value_or(version_vector()); // a damaged mark stops no round
     std::vector<missing_runs> gaps;
-    for (const auto& e : floor.entries()) {
+    for (const auto& e : floor.above(marked)) {
         auto packs = packs_of(e.replica, 0);
         if (!packs) return fail(packs.error());
         std::uint64_t first = 1;
@@ -391,7 +398,7 @@ result<void> repository::note_gaps_before(const version_vector& floor) {
             for (const pack_name& one : some) first = one.end <= e.counter ? one.end : first;
         }
         if (first > 1 || expired->at(e.replica) < e.counter)
-            gaps.push_back({e.replica, first, e.counter + 1});
+            gaps.push_back({e.replica, std::max(first, marked.at(e.replica) + 1), e.counter + 1});
     }
     return note_gaps(*store_, gaps);
 }

@@ -1,3 +1,4 @@
+#include "replica/api/compact.hpp"
 #include "tests/sim/archiving_office.hpp"
 
 // What a cluster knows of its archive, and what a restore takes along.
@@ -106,6 +107,47 @@ BOOST_FIXTURE_TEST_CASE(a_backup_ahead_of_the_archive_leaves_no_hole_when_the_di
     must_be(hub.stop());
     expect_verified();
     BOOST_TEST(must_be(find_holes(*store.open())).gaps.empty());
+}
+
+BOOST_FIXTURE_TEST_CASE(runs_behind_a_gap_are_uploaded_once, archiving_office) {
+    must_be(hub.stop());
+    const archive_options archive = std::exchange(hub.options().archive, {});
+    start(hub);
+    add_to(hub, "n");
+    run_ms(1'000);
+    must_be(answer<compaction_report>([&](auto done) { compact(*hub, done); }));
+    must_be(hub.stop());
+    hub.options().archive = archive;
+    for (int n = 0; n < 3; ++n) {
+        start(hub);
+        add_to(hub, "n");
+        run_ms(2'000);
+        must_be(backup(hub, {.kind = backup_kind::incremental}));
+        must_be(hub.stop());
+    }
+    BOOST_REQUIRE(!must_be(find_holes(*store.open())).gaps.empty());
+    std::set<std::pair<replica_id, std::uint64_t>> firsts;
+    for (const std::string& name : objects_at(runs_prefix)) {
+        const pack_name pack = parse_pack_name(name).value_or(pack_name{});
+        BOOST_TEST(firsts.emplace(pack.origin, pack.first).second, name << " repeats runs");
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_start_does_not_take_lost_runs_for_a_gap, archiving_office) {
+    for (int n = 0; n < 3; ++n) {
+        add_to(hub, "n");
+        run_ms(2'000);
+    }
+    must_be(answer<compaction_report>([&](auto done) { compact(*hub, done); }));
+    must_be(backup(hub, {}));
+    must_be(hub.stop());
+    store.objects.erase(objects_at(runs_prefix).back());
+    const std::vector<missing_runs> lost = must_be(find_missing_runs(*store.open()));
+    BOOST_REQUIRE(lost.size() == 1U);
+    start(hub);
+    run_ms(5'000);
+    must_be(hub.stop());
+    BOOST_TEST((must_be(find_missing_runs(*store.open())) == lost));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_member_that_awaits_areas_makes_no_backup, archiving_office) {
