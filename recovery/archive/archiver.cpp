@@ -131,7 +131,7 @@ private:
     void tick() {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        if (areas_->take_asked_round() || schedule_.is_due(engine->now(), engine->log_bytes())) {
+        if (schedule_.is_due(engine->now(), engine->log_bytes())) {
             // Another member may have begun it at the same time.
             if (!round_running_ && !repository_->settled()) opened_ = false;
             return begin_round();

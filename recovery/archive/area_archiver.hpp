@@ -6,7 +6,6 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <utility>
 #include <vector>
 
 namespace weft {
@@ -38,9 +37,6 @@ public:
     [[nodiscard]] bool waiting();
     // The next round copies these runs again; it opens their areas.
     void copy_again(const std::vector<missing_runs>& which);
-    // The archiver begins its next round without waiting for its interval.
-    void ask_for_round() { is_round_asked_ = true; }
-    [[nodiscard]] bool take_asked_round() { return std::exchange(is_round_asked_, false); }
 
     struct outcome {
         // The archive has everything that the areas had when the round began, but for areas that cannot be
@@ -78,7 +74,6 @@ private:
     std::size_t tidy_at_ = 0; // closed areas are taken out of `areas_` when it has so many
     std::uint64_t repository_id_ = 0;
     bool ended_ = false;
-    bool is_round_asked_ = false;
     std::vector<lane> lanes_;
     std::vector<missing_runs> asked_;
     std::vector<std::shared_ptr<replica>> opened_; // for this round

@@ -1,7 +1,6 @@
 #include "recovery/archive/backup_job.hpp"
 
 #include "clock/time_text.hpp"
-#include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/area_backup_run.hpp"
 #include "recovery/archive/attachment_copy.hpp"
 #include "recovery/archive/backup_marker.hpp"
@@ -26,7 +25,6 @@ constexpr std::size_t state_read_bytes = 1U << 20U; // of a snapshot, on the loo
 constexpr std::size_t parts_on_their_way_max = 2;
 constexpr std::int64_t store_retry_ms = 5'000;
 constexpr std::int64_t poll_again_ms = 20;
-constexpr std::int64_t archiver_wait_ms = 3'000;
 
 struct existing_parts { // of states, by name
     std::set<std::string> there;
@@ -165,30 +163,28 @@ private:
             return fall_back_to_full("this member has not yet all of backup '" + manifest_.base +
                                      "'");
         manifest_.moment = moment;
-        ship();
+        note_gaps_and_ship();
     }
 
     // ---- changes
 
-    // An archive should get its older runs first. If the disk were lost before they came, the backup's runs
-    // would lie behind a hole that nobody has noted. The backup itself needs none of them.
-    bool awaits_archiver(engine_port& engine) {
-        const auto own = engine.archived();
-        const auto common = engine.member()->archived();
-        if (!own || !common || !archives_here(engine) || own->upto.covers(vector_of(base_)))
-            return false;
-        if (!own->status.error.empty() || !common->status.error.empty()) return false;
-        if (!awaits_until_) {
-            awaits_until_ = engine.now().after_ms(archiver_wait_ms);
-            engine.member()->archive().areas->ask_for_round();
-        }
-        return engine.now() < *awaits_until_;
+    // The backup's runs may reach an archive before older ones, which never come if the disk is lost. Without
+    // a note, the archive would seem to have lost those.
+    void note_gaps_and_ship() {
+        auto engine = engine_.lock();
+        const auto archived = engine->archived();
+        if (!archives_here(*engine) || (archived && archived->upto.covers(vector_of(base_))))
+            return ship();
+        on_worker<bool>(
+            [base = vector_of(base_)](repository& into) {
+                return into.note_gaps_before(base).map([] { return true; });
+            },
+            [this](bool) { ship(); });
     }
 
     void ship() {
         auto engine = engine_.lock();
         if (!engine) return;
-        if (awaits_archiver(*engine)) return later(poll_again_ms, [this] { ship(); });
         if (!runs_) runs_ = std::make_shared<run_shipper>(engine, *worker_, repository_, 0, base_);
         runs_->ship([this](const result<void>& shipped) {
             if (has_healed_since(*engine_.lock(), vector_of(base_)))
@@ -666,7 +662,6 @@ private:
 
     std::vector<origin_state> base_; // of the backup that this one builds on
     std::optional<listed_backup> base_backup_;
-    std::optional<instant> awaits_until_;
     std::shared_ptr<run_shipper> runs_;
 
     std::shared_ptr<area_backup_run> area_run_;

@@ -393,6 +393,7 @@ result<void> repository::note_gaps_before(const version_vector& floor) {
     for (const auto& e : floor.above(marked)) {
         auto packs = packs_of(e.replica, 0);
         if (!packs) return fail(packs.error());
+        if (packs->has(e.replica, e.counter, e.counter + 1)) continue;
         std::uint64_t first = 1;
         for (const auto& [origin, some] : packs->all()) {
             for (const pack_name& one : some) first = one.end <= e.counter ? one.end : first;

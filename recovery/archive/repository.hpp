@@ -99,6 +99,8 @@ public:
     // Lists the packs of these origins: see `coverage`. Those of ended timelines do not count.
     [[nodiscard]] result<coverage> covered(const version_vector& from, const version_vector& upto,
                                            bool notes_gaps = false);
+    // Notes that the runs which the repository lacks just before `floor` have not come.
+    [[nodiscard]] result<void> note_gaps_before(const version_vector& floor);
     // Looks again for runs of these origins, behind those that are known to be there.
     [[nodiscard]] result<version_vector> look_again(const version_vector& covered,
                                                     const std::vector<replica_id>& origins);
@@ -133,7 +135,6 @@ private:
     [[nodiscard]] result<void> open_area(const repository_user& who);
     [[nodiscard]] result<void> write(const std::string& in_whole, byte_view content);
     [[nodiscard]] result<version_vector> expired_runs();
-    [[nodiscard]] result<void> note_gaps_before(const version_vector& floor);
     [[nodiscard]] result<repository_about> find_or_begin(const repository_user& who);
     [[nodiscard]] result<bool> was_replaced(std::uint64_t earlier);
     [[nodiscard]] tl::unexpected<error> of_another(const std::string& cluster) const;

@@ -83,7 +83,7 @@ BOOST_FIXTURE_TEST_CASE(the_loss_of_the_first_changes_is_found_beside_a_later_ba
     BOOST_TEST((missing.size() == 1 && missing.front().first == 1));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_ahead_of_the_archive_leaves_no_hole_when_the_disk_is_lost,
+BOOST_FIXTURE_TEST_CASE(a_backup_ahead_of_the_archive_leaves_only_gaps_when_the_disk_is_lost,
                         archiving_office) {
     must_be(hub.stop());
     hub.options().archive.interval_ms = 60'000;
@@ -106,7 +106,7 @@ BOOST_FIXTURE_TEST_CASE(a_backup_ahead_of_the_archive_leaves_no_hole_when_the_di
     BOOST_TEST(count_in(hub, "site") == 3);
     must_be(hub.stop());
     expect_verified();
-    BOOST_TEST(must_be(find_holes(*store.open())).gaps.empty());
+    BOOST_TEST(must_be(find_holes(*store.open())).gaps.size() == 2U);
 }
 
 BOOST_FIXTURE_TEST_CASE(runs_behind_a_gap_are_uploaded_once, archiving_office) {
