@@ -381,7 +381,7 @@ result<version_vector> repository::expired_runs() {
     return out;
 }
 
-// Runs that no moment needs leave no gap. Nor do those that a mark covers: they came, or were noted before it.
+// Runs that no moment needs leave no gap. Nor do those under a mark: they came, or were noted before it.
 result<void> repository::note_gaps_before(const version_vector& floor) {
     const auto expired = expired_runs();
     if (!expired) return fail(expired.error());
