@@ -114,12 +114,16 @@ result<archive_holes> holes_in(archive_reader& archive, object_store& store) {
     run_index noted;
     for (const missing_runs& one : *notes) noted.add({one.origin, one.end, one.first, {}});
     version_vector restorable = archive.furthest();
+    const auto marked = archive.marked(UINT64_MAX);
+    if (!marked) return fail(marked.error());
     archive_holes out;
     for (const missing_runs& one : absent) {
         // Where another branch had their counters, nobody has noted that they never came.
         bool never_came = noted.has(one.origin, one.first, one.end) ||
                           archive.current_timeline().is_disputed({one.origin, one.first});
-        bool is_gap = never_came && restorable.covers({one.origin, one.end - 1});
+        // No moment needs those that only the runs of an unfinished backup follow.
+        bool is_gap = never_came && (restorable.covers({one.origin, one.end - 1}) ||
+                                     !marked->covers({one.origin, one.first}));
         (is_gap ? out.gaps : out.missing).push_back(one);
     }
     for (const listed_backup& one : archive.backups()) {

@@ -26,7 +26,7 @@ struct missing_runs { // of one origin, op counters [first, end)
 struct archive_holes {
     std::vector<missing_runs> missing;
     // These never came there: a member got their result as a state, or had to cut its log. A backup has that
-    // result, so only the moments in between cannot be restored.
+    // result, or no mark needs it. So only the moments in between cannot be restored.
     std::vector<missing_runs> gaps;
 };
 // Of the one repository in `store`, which `archive` reads.

@@ -109,6 +109,23 @@ BOOST_FIXTURE_TEST_CASE(a_backup_ahead_of_the_archive_leaves_only_gaps_when_the_
     BOOST_TEST(must_be(find_holes(*store.open())).gaps.size() == 2U);
 }
 
+BOOST_FIXTURE_TEST_CASE(the_runs_of_an_unfinished_backup_make_nothing_missing, archiving_office) {
+    must_be(hub.stop());
+    hub.options().archive.interval_ms = 60'000;
+    start(hub);
+    add_to(hub, "n");
+    run_ms(70'000);
+    for (const backup_kind kind : {backup_kind::full, backup_kind::incremental}) {
+        add_to(hub, "n");
+        must_be(backup(hub, {.kind = kind}));
+    }
+    hub.kill(true);
+    for (const std::string& name : objects_at(backups_prefix)) store.objects.erase(name);
+    const archive_holes holes = must_be(find_holes(*store.open()));
+    BOOST_TEST(holes.missing.empty());
+    BOOST_TEST(holes.gaps.size() == 1U);
+}
+
 BOOST_FIXTURE_TEST_CASE(runs_behind_a_gap_are_uploaded_once, archiving_office) {
     must_be(hub.stop());
     const archive_options archive = std::exchange(hub.options().archive, {});
