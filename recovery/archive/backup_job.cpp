@@ -163,29 +163,16 @@ private:
             return fall_back_to_full("this member has not yet all of backup '" + manifest_.base +
                                      "'");
         manifest_.moment = moment;
-        note_gaps_and_ship();
+        ship();
     }
 
     // ---- changes
-
-    // The backup's runs may reach an archive before older ones, which never come if the disk is lost. Without
-    // a note, the archive would seem to have lost those.
-    void note_gaps_and_ship() {
-        auto engine = engine_.lock();
-        const auto archived = engine->archived();
-        if (!archives_here(*engine) || (archived && archived->upto.covers(vector_of(base_))))
-            return ship();
-        on_worker<bool>(
-            [base = vector_of(base_)](repository& into) {
-                return into.note_gaps_before(base).map([] { return true; });
-            },
-            [this](bool) { ship(); });
-    }
 
     void ship() {
         auto engine = engine_.lock();
         if (!engine) return;
         if (!runs_) runs_ = std::make_shared<run_shipper>(engine, *worker_, repository_, 0, base_);
+        runs_->note_older_runs(archives_here(*engine));
         runs_->ship([this](const result<void>& shipped) {
             if (has_healed_since(*engine_.lock(), vector_of(base_)))
                 return fall_back_to_full("a fork has healed since backup '" + manifest_.base + "'");

@@ -80,8 +80,17 @@ void run_shipper::read_coverage() {
     // A fork that has healed needs a timeline, and a full backup.
     jumped_ = jumped_ || engine->with_state(
                              [](locked_state& locked) { return has_fork_notes(locked.objects()); });
+    version_vector older = vector_of(needless_);
+    older.join(floor);
+    if (const auto archived = engine->archived();
+        !notes_older_ || (archived && archived->upto.covers(older)))
+        older = {};
     on_worker<repository::coverage>(
-        [floor, applied, whole = needless_.empty()](repository& there) {
+        [floor, applied, older,
+         whole = needless_.empty()](repository& there) -> result<repository::coverage> {
+            if (!older.empty()) {
+                if (auto noted = there.note_gaps_before(older); !noted) return fail(noted.error());
+            }
             return there.covered(floor, applied, whole);
         },
         [this, first](repository::coverage found) {
