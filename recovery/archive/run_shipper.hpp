@@ -45,8 +45,8 @@ public:
     void take_all() { patience_ms_ = 0; }
     // Runs of other members are copied only if the repository lacks them when they are due.
     void scan_before_copying(bool on) { scans_first_ = on; }
-    // For a backup to the member's archive. Its runs may come there before older ones, which never come if the
-    // disk is lost or the log is cut. Without a note, the archive would seem to have lost those.
+    // For a backup to the member's archive. Its runs may come there before older ones, which never come if
+    // the disk is lost or the log is cut. Without a note, the archive would seem to have lost those.
     void note_older_runs(bool on) { notes_older_ = on; }
     // These full members do not archive. Like partial ones, they are not waited for.
     void take_all_of(std::set<std::string> members) { never_archive_ = std::move(members); }
