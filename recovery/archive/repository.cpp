@@ -5,7 +5,6 @@
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/expiry.hpp"
 #include "recovery/archive/foreign_objects.hpp"
-#include "recovery/archive/parcel.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/timeline.hpp"
