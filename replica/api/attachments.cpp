@@ -205,6 +205,8 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
         const caller_acknowledges later;
         return area->transact([&](transaction& t) -> result<void> {
             auto done = write_entry(*area, writes_of_attaching(of, area->name(), where.key));
+            // After a crash, a peer must not bring back a reference to bytes that no entry here protects.
+            if (!only_tries) driver_of(*area).unlocked_core().data.history.spends();
             if (done && how.condition) done = how.condition(reference_at(*area, t, where));
             if (done && how.in_document) done = check_document(t, where.key);
             if (done && how.writes_reference)

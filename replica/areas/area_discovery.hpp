@@ -42,12 +42,13 @@ public:
         bool offers = false; // offers of its areas follow
         bool is_new = false;
     };
+    void meet(const peer& giver); // also one that is only known by name
     void add_link(session_id id, peer with);
     void remove_link(session_id id) { links_.erase(id); }
     // `lacking` are the areas of that frame which are not here.
     void on_offer(session_id from, offers_end ends, std::set<std::string> lacking);
     void on_arrived(const std::string& area);
-    // These members were removed, and will never give their areas.
+    // These members will never give all areas: they were removed, or are partial.
     void forget(const std::set<std::string>& gone);
 
     [[nodiscard]] bool is_complete() const;
@@ -68,7 +69,6 @@ private:
         bool has_ended = false; // its offers
         std::set<std::string> lacking = {};
     };
-    void meet(const peer& giver);
     [[nodiscard]] bool has_met_established() const;
 
     bool is_active_ = false;

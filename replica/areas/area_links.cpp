@@ -157,6 +157,8 @@ void area_links::follow_member() {
                (areas_.view().published_awaits() || areas_.view().awaits())) {
         discovery_.begin_among_partial();
     }
+    if (areas_.view().published_awaits() && !areas_.view().awaits()) suspect_givers(*circle);
+    discovery_.forget(*circle->offered);
     circle->lacks_areas =
         discovery_.knows_giver() || (discovery_.is_active() && areas_.view().lists_full_peer());
 
@@ -188,6 +190,15 @@ void area_links::follow_member() {
     for (const std::string& name : std::set(areas_.open_names())) {
         if (held_area* area = areas_.find(name); area != nullptr && area->open)
             publish_circle(*area);
+    }
+}
+
+// The first state has come from partial members alone, and a dialed peer has not answered. Without a list,
+// that peer may be any member that the state names, and a full one.
+void area_links::suspect_givers(const member_circle& circle) {
+    if (circle.has_list || circle.full.size() == 1 || discovery_.knows_giver()) return;
+    for (const std::string& name : circle.counted) {
+        if (!circle.full.contains(name)) discovery_.meet({.name = name});
     }
 }
 

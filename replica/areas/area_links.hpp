@@ -16,6 +16,7 @@ namespace weft {
 
 struct detour_up;
 struct device_account;
+struct member_circle;
 
 // Owns what linked members have offered, and the channels of areas in their links. Decides which area needs a
 // channel: one whose hash differs from a peer's, or that lacks a confirmation.
@@ -104,6 +105,7 @@ public:
 
 private:
     [[nodiscard]] area_channels::listener channel_listener();
+    void suspect_givers(const member_circle& circle);
     void stop_expecting();
     void on_offer(session_id from, const area_offer& incoming);
     void strike_holder(const area_offers::peer& peer, const std::vector<held_area*>& areas);

@@ -134,8 +134,7 @@ const char* why_in_use(const core& decisions) {
     auto waits_for_line = [&](const auto& e) {
         const session& s = e.second;
         return s.flow.undrained_bytes > 0 ||
-               (decisions.basics.step.now < s.flow.backlog_until &&
-                !decisions.applied().covers(s.their_applied) && !s.stands_still());
+               s.line_brings_more(decisions.applied(), decisions.basics.step.now);
     };
     if (std::ranges::any_of(links.sessions, waits_for_line)) return "changes wait for a line";
     if (links.devices && links.devices->is_busy()) return "a device is served";

@@ -397,12 +397,25 @@ private:
             add(type, action::erase, value::of_bytes(out.view()));
         }
         if (!is_live(of.then)) return;
+        // A backup can have items that never came here. They follow the last item that did.
+        item_id known = no_item;
+        bool goes_on = false; // behind what was last written again
         sequence_items_in(of.then).for_each_run([&](const item_run& run) {
-            if (run.deleted) return;
-            item_range all{run.first.author, run.first.clock, run.first.clock + run.items()};
-            std::vector<item_range> gone;
-            add_missing(all, sequence_items_in(of.begun).shown_in({all}), gone);
-            for (const item_range& part : gone) write_again(type, of, part);
+            const author_id author = run.first.author;
+            const std::uint64_t end = run.first.clock + run.items();
+            const item_range here{author, run.first.clock,
+                                  std::clamp(now.next_clock(author), run.first.clock, end)};
+            if (here.end > here.first) {
+                std::vector<item_range> gone;
+                if (!run.deleted)
+                    add_missing(here, sequence_items_in(of.begun).shown_in({here}), gone);
+                for (const item_range& part : gone)
+                    write_again(type, of, part, {author, part.end - 1}, false);
+                known = {author, here.end - 1};
+                goes_on = !gone.empty() && gone.back().end == here.end;
+            }
+            if (here.end < end && !run.deleted)
+                write_again(type, of, {author, here.end, end}, known, std::exchange(goes_on, true));
         });
         if (!is_live(of.now))
             add(type, action::insert, value::of_bytes(encoded({}))); // an empty one
@@ -418,10 +431,13 @@ private:
         if (at < all.end) to.push_back({all.author, at, all.end});
     }
     // An object without content would count as deleted at a new place. So a new object takes that place.
-    void write_again(type_id type, const object_times& of, const item_range& part) {
+    void write_again(type_id type, const object_times& of, const item_range& part,
+                     item_id behind, bool goes_on) {
         const sequence& then = sequence_items_in(of.then);
+        const sequence& now = sequence_items_in(of.now);
         item_run run;
-        sequence::gap where = sequence_items_in(of.now).gap_behind({part.author, part.end - 1});
+        const sequence::gap where =
+            behind == no_item ? now.gap_at(0, &extent::points) : now.gap_behind(behind);
         run.after = where.after;
         run.before = where.before;
         std::string text;
@@ -446,7 +462,7 @@ private:
             while (count < most && !is_empty_object(at + count)) ++count;
             bool makes_object = count == 0 && most > 0;
             run.values = std::span(elements).subspan(at, makes_object ? 1 : count);
-            add(type, action::insert, value::of_bytes(encoded(run, at > 0)));
+            add(type, action::insert, value::of_bytes(encoded(run, goes_on || at > 0)));
             out_.steps.back().makes_object = makes_object;
             out_.steps.back().restores =
                 run.kind == item_kind::element

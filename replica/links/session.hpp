@@ -296,6 +296,10 @@ struct session {
     [[nodiscard]] bool stands_still() const {
         return forked || fork.compares > 0 || fork.doubted || greeting.is_too_old;
     }
+    // Whether changes that this replica lacks are queued on a slow line.
+    [[nodiscard]] bool line_brings_more(const version_vector& applied, instant now) const {
+        return now < flow.backlog_until && !applied.covers(their_applied) && !stands_still();
+    }
     // Whether the peer's counters name the same changes as ours. On a detour no run would show a fork, so the
     // peer's Interest must say that it has found none.
     [[nodiscard]] bool shares_history() const {

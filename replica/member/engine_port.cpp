@@ -177,6 +177,9 @@ void engine_port::when_durable(const written_change& change,
 applied_runs engine_port::apply_runs(bundle_content runs) {
     auto outcome = std::make_shared<brought_runs::answer>();
     driver_.happened(brought_runs{std::move(runs), outcome});
+    // They may name a holder that has left the area without knowing of them.
+    if (outcome->changes > 0 && !area().empty() && !closed())
+        ties_of(driver_).all->links().strike_holders_of(area());
     return {outcome->changes, outcome->refused};
 }
 
@@ -371,6 +374,7 @@ bool engine_port::is_catching_up(std::int64_t quiet_ms) {
         for (const auto& [id, s] : c.links.sessions) {
             if (s.open && !s.caught_up && s.flow.last_run_at.after_ms(quiet_ms) > c.basics.step.now)
                 return true;
+            if (s.line_brings_more(c.applied(), c.basics.step.now)) return true;
         }
         return c.data.transfer.incoming().has_value() || c.links.differences_in.is_under_way();
     });

@@ -296,7 +296,8 @@ public:
     [[nodiscard]] std::optional<std::pair<instant, instant>> catching_up_after(instant since);
     // As confirmations::brought.
     [[nodiscard]] version_vector brought();
-    // Whether a state is arriving, or a peer that is still catching us up sent a run in the last `quiet_ms`.
+    // Whether a state is arriving, a slow line brings changes, or a peer that is still catching us up sent a
+    // run in the last `quiet_ms`.
     [[nodiscard]] bool is_catching_up(std::int64_t quiet_ms);
     // Whether a link has shown a fork that is not settled yet.
     [[nodiscard]] bool has_open_fork();

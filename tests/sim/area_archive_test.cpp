@@ -412,4 +412,33 @@ BOOST_AUTO_TEST_CASE(a_revert_to_a_time_says_that_it_brings_what_the_member_neve
     BOOST_TEST(s.count_in(s.hub, "site") == 110);
 }
 
+BOOST_AUTO_TEST_CASE(a_revert_writes_the_text_that_only_the_backup_has_at_its_places) {
+    archiving_office s;
+    host& gateway = s.gateway("gw", "site");
+    auto note = [](host& at) { return at->area("site").text("note"); };
+    must_be(note(s.hub).insert(0, "bd"));
+    s.run_ms(3'000);
+    must_be(gateway.stop());
+    for (auto [at, text] : {std::pair(2, "e"), {0, "a"}, {2, "c"}, {5, "g"}, {5, "f"}})
+        must_be(note(s.hub).insert(at, text));
+    must_be(s.hub->area("site").text("other").insert(0, "world"));
+    must_be(s.hub->area("site").text("other").insert(0, "hello "));
+    must_be(s.backup(s.hub, {.name = "whole"}));
+    s.run_ms(3'000);
+    s.unpack_parcels();
+    for (const std::string& name : s.objects_at("areas/site/runs/")) s.store.objects.erase(name);
+    s.start(gateway);
+    s.wipe_hub();
+    s.run_ms(60'000);
+    BOOST_TEST_REQUIRE(must_be(note(s.hub).read()) == "bd");
+    must_be(note(s.hub).erase(1, 1));
+
+    must_be(s.revert_in(s.hub, "site", {.all = true, .to = {"whole"}, .archive = "sim"}));
+    s.run_ms(3'000);
+    for (host* one : {&s.hub, &gateway}) {
+        BOOST_TEST(must_be(note(*one).read()) == "abcdefg");
+        BOOST_TEST(must_be((*one)->area("site").text("other").read()) == "hello world");
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -454,6 +454,7 @@ void area_world::expect_refusal(std::size_t index, const std::vector<area_write>
         bool spends = part.what == area_write::kind::sell || part.what == area_write::kind::give;
         expected = expected || (h.is == tenure::releasing && why.code == errc::not_held) ||
                    (!h.here && why.code == errc::not_here_yet) ||
+                   (m.wiped && why.code == errc::not_here_yet && status && status->awaits_restore) ||
                    (part.area == 0 && why.code == errc::outdated && awaits_state) ||
                    (spends && why.code == errc::bound_exceeded);
     }

@@ -26,6 +26,9 @@ std::string tell_area_frame(byte_view content) {
     if (auto* gone = std::get_if<area_withdrawal>(&frame)) return "withdraws " + gone->area;
     if (auto* closes = std::get_if<channel_close>(&frame))
         return "closes " + closes->of.area + (closes->idle ? ", which is idle" : "");
+    if (auto* part = std::get_if<part_frame>(&frame); part && part->what != part_frame::step::data)
+        return "step " + std::to_string(std::to_underlying(part->what)) + " for a part of a file";
+    if (std::holds_alternative<device_terms>(frame)) return "states the terms";
     std::string out;
     if (auto* offer = std::get_if<area_offer>(&frame)) {
         for (const area_standing& one : offer->areas) out += "offers " + one.area + " ";

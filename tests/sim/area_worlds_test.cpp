@@ -22,6 +22,13 @@ world_options world_of_members(std::uint64_t seed, const std::set<std::size_t>& 
     return out;
 }
 
+world_options world_of_all(std::uint64_t seed) {
+    world_options out = world_of_members(seed);
+    out.features.insert({feature::attachments, feature::devices, feature::revert, feature::outage,
+                         feature::compaction});
+    return out;
+}
+
 // Runs the seeds 1 to `all`. In parts it runs `few` of them, and others with each tests/seed.
 void run_area_worlds(world_options options, std::uint64_t all, std::uint64_t few) {
     std::uint64_t step = tests::in_parts ? all / few : 1;
@@ -150,6 +157,18 @@ BOOST_AUTO_TEST_CASE(a_kept_file_outlives_a_power_cut_of_all_members) {
     world_options options = world_of_members(41000122);
     options.features.insert({feature::attachments, feature::devices, feature::revert});
     run_area_world(options);
+}
+
+BOOST_AUTO_TEST_CASE(the_archive_leaves_changes_to_a_slow_line_that_brings_them) {
+    run_area_world(world_of_all(930600));
+}
+
+BOOST_AUTO_TEST_CASE(a_holder_that_only_the_archive_names_holds_up_no_expiry) {
+    run_area_world(world_of_all(930011));
+}
+
+BOOST_AUTO_TEST_CASE(a_reference_leaves_only_with_a_durable_entry) {
+    run_area_world(world_of_all(931504));
 }
 
 // The common area takes the site's share of the cache just before the end. The site notices that when its

@@ -102,6 +102,23 @@ BOOST_AUTO_TEST_CASE(members_that_await_an_area_do_not_believe_each_other) {
     for (host* one : {&second, &gateway, &first}) s.expect_found(*one);
 }
 
+BOOST_AUTO_TEST_CASE(a_member_that_meets_only_a_gateway_awaits_the_office_that_the_state_names) {
+    office_with_areas s;
+    BOOST_REQUIRE(s.office->counter("common").increment());
+    host& gateway = s.add("gateway", {"office", "new"});
+    gateway.options().hold = {""};
+    s.start(gateway);
+    s.run_ms(10'000);
+    BOOST_REQUIRE(s.office.stop());
+    BOOST_REQUIRE(gateway->hold("site:0"));
+    host& fresh = s.open("new", {"office", "gateway"});
+    for (host* one : {&gateway, &fresh}) s.expect_waiting(*one);
+    s.start(s.office);
+    for (host* one : {&gateway, &fresh}) s.expect_found(*one);
+    s.run_ms(20'000);
+    BOOST_TEST(fresh->area("unknown").bounded_counter("n").create_at_least(0, 1).has_value());
+}
+
 BOOST_AUTO_TEST_CASE(members_that_begin_a_cluster_with_writes_in_areas_do_not_wait_for_ever) {
     member_story s;
     for (const auto& [name, peer] : {std::pair("a", "b"), {"b", "c"}, {"c", "a"}})
