@@ -183,6 +183,24 @@ std::optional<item_id> sequence::encode_part(byte_writer& out, std::optional<ite
     return id_of({rest.author, rest.clock});
 }
 
+void sequence::encode_appended(byte_writer& out, author_id author, std::size_t count,
+                               byte_view values) {
+    constexpr std::size_t columns = 5;
+    if (count == 0) return out.zeros(2 + columns); // no author and no run
+    out.varint(1);
+    out.u64(static_cast<std::uint64_t>(author));
+    out.varint(1);
+    out.u8(static_cast<std::uint8_t>(item_kind::element));
+    out.varint(1); // the column of clocks
+    out.zigzag(0);
+    byte_writer sizes;
+    sizes.varint(count);
+    write_column(out, sizes);
+    out.varint(0); // of names
+    out.text(as_text(values));
+    out.varint(0); // of text
+}
+
 void sequence::append_from(byte_reader& in) {
     std::vector<author_id> authors;
     for (std::size_t left = in.count(8); left > 0 && in.good(); --left) {

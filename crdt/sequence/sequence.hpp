@@ -208,6 +208,9 @@ public:
     void append_from(byte_reader& in);
     [[nodiscard]] bool is_whole() const;
 
+    // What `encode_to` gives after one author has appended so many elements, whose encodings are `values`.
+    static void encode_appended(byte_writer& out, author_id author, std::size_t count,
+                                byte_view values);
     // What `text` would give for a saved sequence, without building the structures for editing.
     [[nodiscard]] static std::string saved_text(byte_reader& in);
 

@@ -101,7 +101,8 @@ frozen_range frozen_state::between(std::string_view first, std::string_view end)
 
 std::optional<frozen_object> frozen_state::find_map(std::string_view key) const {
     const keyspace& state = content_->objects;
-    if (state.is_flat(key)) return frozen_object(part(), scanned_object::record_at(state, key));
+    if (const read_scope pins(state); state.is_flat(key))
+        return frozen_object(part(), scanned_object::record_at(state, key));
     auto decoded = state.decoded(key);
     const child_entry* found = (decoded ? *decoded : state)
                                    .resident()

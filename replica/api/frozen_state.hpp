@@ -26,8 +26,7 @@ public:
     // The key lies in the frozen state, and is invalid once nothing keeps that state. Copy a key that is used
     // after a loop: std::string(user.key()).
     [[nodiscard]] std::string_view key() const WEFT_BORROWED {
-        return object_.is_packed() && !object_.is_flat() ? of_->state->keep_name(object_.key())
-                                                         : object_.key();
+        return object_.has_short_lived_key() ? of_->state->keep_name(object_.key()) : object_.key();
     }
     // The same key, valid only while this object lives. With packed keys, prefer it in long loops: there the
     // frozen state keeps a copy of each key that `key` has given.

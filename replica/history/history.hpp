@@ -213,6 +213,7 @@ public:
     void unpin() { state_.unpin(); }
     void evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms);
     void thaw(std::span<const operation> coming);
+    void unpack(std::uint64_t work_bytes); // as in keyspace
     [[nodiscard]] bool purge_blocks(block_purge& progress);
     void move_blocks();
     // For the jobs that build another state.

@@ -26,10 +26,18 @@ bool history::build_own(std::span<const operation> all) {
     return !steps.empty();
 }
 
+void history::unpack(std::uint64_t work_bytes) {
+    WEFT_CHECK(!own_.is_open());
+    (void)state();
+    const read_gate::change meanwhile(readers_);
+    state_.unpack(work_bytes);
+}
+
 bool history::purge_blocks(block_purge& progress) {
     WEFT_CHECK(!own_.is_open());
     (void)state();
     const read_gate::change meanwhile(readers_);
+    if (!state_.packs_keys()) progress.stage = block_purge::moves_blocks;
     if (progress.stage == block_purge::moves_blocks && !std::exchange(progress.has_retired, true)) {
         options_.blocks->retire_files();
         // The next checkpoint would keep the keys of removed documents, which the log no longer has.

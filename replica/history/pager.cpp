@@ -5,7 +5,8 @@
 namespace weft {
 namespace {
 
-constexpr std::int64_t pager_poll_ms = 1'000; // other areas may need this one's share
+constexpr std::int64_t pager_poll_ms = 1'000;      // other areas may need this one's share
+constexpr std::int64_t unpacking_delay_ms = 1'000; // a program may run only briefly
 
 // Somewhat less than is allowed, so that neighbours share the rewrite of their block.
 std::uint64_t eviction_goal(std::uint64_t allowed_bytes) {
@@ -52,6 +53,8 @@ void pager::keep_budget() {
     const std::uint64_t before_bytes = counted_.hot_bytes;
     count();
     due_ = instant::never();
+    if (!unpacks_at_) unpacks_at_ = step_.now.after_ms(unpacking_delay_ms);
+    if (is_unpacking()) unpack_some();
     if (counted_.hot_bytes == 0 && !history_.objects().packs_keys()) return;
     const std::int64_t now_ms = step_.now.ms_since({});
     if (step_.now >= next_poll_) {
@@ -67,13 +70,27 @@ void pager::keep_budget() {
     if (std::ranges::any_of(history_.objects().indexes(),
                             [](const auto& one) { return one.entries().has_hollow_blocks(); }))
         history_.evict(UINT64_MAX, 0, now_ms);
-    due_ = next_poll_;
+    due_ = std::min(next_poll_, *unpacks_at_);
     if (is_spilling()) {
         history_.move_blocks();
         due_ = step_.now.after_ms(1);
     }
     if (counted_.hot_bytes > allowed_bytes())
         cache_->time_packing([&] { evict_excess(before_bytes, now_ms); });
+}
+
+// It leaves room to grow, so that the keys are not packed again at once.
+void pager::unpack_some() {
+    const keyspace& state = history_.objects();
+    if (!state.packs_keys() || state.state_bytes() > allowed_bytes() / 4 * 3) {
+        unpacks_at_ = instant::never();
+    } else if (step_.now >= *unpacks_at_) {
+        history_.unpack(evicted_at_once_bytes);
+        unpacks_at_ = state.packs_keys() ? step_.now.after_ms(1) : instant::never();
+        if (!state.packs_keys() && reported_area_)
+            cache_->report_unpackable(*reported_area_, std::nullopt);
+        count();
+    }
 }
 
 void pager::before_replay(const shared_bytes& run) {

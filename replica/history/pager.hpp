@@ -33,10 +33,15 @@ public:
     [[nodiscard]] instant due() const { return due_; }
     // Whether far more keys are hot than the budget allows, as after a state transfer.
     [[nodiscard]] bool is_behind() const;
+    // Whether the state has started from blocks, and is about to leave them because it fits the budget.
+    [[nodiscard]] bool is_unpacking() const {
+        return unpacks_at_ && *unpacks_at_ != instant::never();
+    }
 
 private:
     [[nodiscard]] bool is_spilling() const; // as in block_sink, while blocks are left in files
     void keep_budget();
+    void unpack_some();
     void count();
     [[nodiscard]] std::uint64_t allowed_bytes() const;
     void evict_excess(std::uint64_t before_bytes, std::int64_t now_ms);
@@ -51,6 +56,7 @@ private:
     std::optional<std::string> reported_area_;
     hlc replayed_;
     instant next_poll_;
+    std::optional<instant> unpacks_at_; // nothing before the first step
     instant due_ = instant::never();
 };
 

@@ -431,8 +431,8 @@ private:
         if (at < all.end) to.push_back({all.author, at, all.end});
     }
     // An object without content would count as deleted at a new place. So a new object takes that place.
-    void write_again(type_id type, const object_times& of, const item_range& part,
-                     item_id behind, bool goes_on) {
+    void write_again(type_id type, const object_times& of, const item_range& part, item_id behind,
+                     bool goes_on) {
         const sequence& then = sequence_items_in(of.then);
         const sequence& now = sequence_items_in(of.now);
         item_run run;

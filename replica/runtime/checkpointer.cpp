@@ -10,12 +10,15 @@ namespace {
 constexpr std::int64_t checkpoint_poll_ms = 5'000;
 constexpr std::int64_t snapshot_check_begins_ms = 10'000;
 constexpr std::uint64_t checked_at_start_bytes = 16U << 20U; // a program may run only briefly
+constexpr std::uint64_t quiet_work = 2'000; // between two polls, of a state without blocks
 
 // Up to this, a replay is short enough. A checkpoint has the hot keys and the table, so a larger one waits
 // for more work. Tiny budgets get frequent ones, so that tests meet many.
 std::uint64_t work_between_checkpoints(const keyspace& state, std::uint64_t cache_bytes) {
+    // A flat key counts thrice, because a checkpoint writes about as much as it takes in memory.
+    const std::uint64_t flat_bytes = state.packs_keys() ? state.cold()->flat().memory_bytes() : 0;
     return std::max(std::clamp<std::uint64_t>(cache_bytes / 16, 2'000, 400'000),
-                    state.memory_bytes() / 100);
+                    (state.memory_bytes() + (2 * flat_bytes)) / 100);
 }
 
 } // namespace
@@ -23,10 +26,8 @@ std::uint64_t work_between_checkpoints(const keyspace& state, std::uint64_t cach
 struct checkpointer::attempt {
     enum class phase : std::uint8_t { frozen, running, awaits_log };
 
-    attempt(block_store& store, checkpoint content, progress reached)
-        : writer(store, std::move(content)), upto(reached) {}
-
-    checkpoint_writer writer;
+    std::optional<checkpoint> content; // until the writer takes it
+    std::optional<checkpoint_writer> writer;
     progress upto;
     phase now = phase::frozen;
     block_store::file_list named;
@@ -37,7 +38,10 @@ checkpointer::checkpointer(driver& of, core& started, block_store& store)
                                       hlc::at_ms(of.environment().time.wall_ms()))),
       next_poll_(of.now().after_ms(checkpoint_poll_ms)) {
     if (!store_.has_checkpoint()) return;
-    saved_ = progress{.at = started.data.history.loaded_at()};
+    saved_ = progress_of(started);
+    saved_->at = started.data.history.loaded_at();
+    saved_->operations -=
+        std::min(saved_->operations, std::exchange(saved_->work, 0) / 2); // replayed
     verifies_at_ = of.now().after_ms(snapshot_check_begins_ms);
     snapshots& taken = started.data.snapshots;
     taken.doubt_newest();
@@ -49,10 +53,16 @@ checkpointer::checkpointer(driver& of, core& started, block_store& store)
     if (!all.empty() && all.back().size_bytes <= checked_at_start_bytes) taken.verify_newest();
 }
 
+std::uint64_t checkpointer::progress::work_since(const progress& before) const {
+    return std::max(work - std::min(work, before.work),
+                    2 * (operations - std::min(operations, before.operations)));
+}
+
 checkpointer::progress checkpointer::progress_of(const core& of) {
     const history& kept = of.data.history;
-    return {kept.objects().packs_keys() ? kept.objects().cold()->work() : 0, kept.tail().end(),
-            kept.replacements()};
+    const keyspace& state = kept.objects();
+    return {state.packs_keys() ? state.cold()->work() : 0, kept.tail().end(), kept.replacements(),
+            kept.applied().operations_beyond({}), state.packs_keys() ? state.evictable_bytes() : 0};
 }
 
 bool checkpointer::is_due(const core& of, bool is_idle) const {
@@ -60,10 +70,28 @@ bool checkpointer::is_due(const core& of, bool is_idle) const {
     const auto& snapshots = of.data.snapshots.kept().snapshots();
     // The log before a snapshot goes with the next one.
     if (!saved_ || (!snapshots.empty() && snapshots.back().at > saved_->at)) return true;
-    if (is_idle && store_.keeps_dead_file()) return true;
+    const bool has_blocks = state.packs_keys() && !of.data.pager.is_unpacking();
+    if (is_idle && has_blocks && store_.keeps_dead_file()) return true;
     const std::uint64_t enough =
         work_between_checkpoints(state, driver_.options().cache->budget_bytes());
-    return state.cold()->work() - saved_->work >= (is_idle ? enough / 8 : enough);
+    const progress reached = state.packs_keys() ? progress{state.cold()->work()} : progress_of(of);
+    return reached.work_since(*saved_) >= (is_idle ? enough / 8 : enough);
+}
+
+bool checkpointer::has_room_for_copy(const keyspace& state) const {
+    return store_.takes_blocks() && store_.folder()->make(false) &&
+           store_.folder()->check_room(state.state_bytes() / 2, false);
+}
+
+bool checkpointer::pack_some(keyspace& copy) const {
+    const std::shared_ptr<key_cache>& cache = driver_.options().cache;
+    const std::uint64_t goal_bytes = cache->area_bytes_min() / 16;
+    const bool begins = !copy.packs_keys();
+    const std::uint64_t before_bytes = copy.evictable_bytes();
+    copy.evict(cache, goal_bytes, evicted_at_once_bytes, driver_.now().ms_since({}),
+               begins ? store_.branch(0) : nullptr);
+    return checkpoint_codec::is_on_disk(copy) && copy.evictable_bytes() > goal_bytes &&
+           (begins || copy.evictable_bytes() < before_bytes);
 }
 
 checkpoint checkpointer::freeze(core& of) const {
@@ -84,13 +112,19 @@ void checkpointer::before_step(core& locked) {
         return;
     }
     const keyspace& state = kept.objects();
-    if (!state.packs_keys() || now < not_before_ || !is_due(locked, is_idle_)) return;
-    if (!checkpoint_codec::is_on_disk(state) || locked.data.pager.is_behind() ||
-        locked.data.durability.disk_full() || store_.is_spilling())
+    const bool packs = state.packs_keys();
+    const bool is_idle = packs ? is_idle_ : std::exchange(is_idle_, false);
+    if ((!packs && !is_idle) || now < not_before_ || locked.data.pager.is_unpacking() ||
+        !is_due(locked, is_idle))
+        return;
+    if ((packs ? !checkpoint_codec::is_on_disk(state) : !has_room_for_copy(state)) ||
+        locked.data.pager.is_behind() || locked.data.durability.disk_full() || store_.is_spilling())
         return;
     kept.seal();
     is_idle_ = false;
-    attempt_ = std::make_shared<attempt>(store_, freeze(locked), progress_of(locked));
+    attempt_ = std::make_shared<attempt>();
+    attempt_->content = freeze(locked);
+    attempt_->upto = progress_of(locked);
     locked.basics.step.ask(end_log_segment{attempt_->upto.at});
     locked.basics.step
         .store_identity(); // it has the newest stamps, which no replay will find any more
@@ -101,8 +135,14 @@ void checkpointer::poll(core& locked) {
     const instant now = driver_.now();
     next_poll_ = now.after_ms(checkpoint_poll_ms);
     has_polled_ = true;
-    const std::uint64_t work = progress_of(locked).work;
-    is_idle_ = std::exchange(polled_work_, work) == work;
+    const keyspace& state = locked.data.history.objects();
+    const bool is_wanted = driver_.options().cache->wants_checkpoint(state);
+    const progress reached = progress_of(locked);
+    const std::uint64_t work = reached.work_since(std::exchange(polled_, reached));
+    is_idle_ = is_wanted && work <= (state.packs_keys() ? 0 : quiet_work);
+    // Space counts for more than a quick start.
+    if (saved_ && !state.packs_keys() && (!is_wanted || !store_.folder()->check_room(0, false)))
+        saved_.reset();
     if (now >= verifies_at_) {
         verifies_at_ = instant::never();
         locked.data.snapshots.verify_newest();
@@ -134,7 +174,7 @@ void checkpointer::after_step() {
     if (!attempt_) return;
     if (attempt_->now == attempt::phase::frozen) {
         attempt_->now = attempt::phase::running;
-        write_some({});
+        attempt_->content->image.objects.packs_keys() ? write_some({}) : pack_copy({});
     } else if (attempt_->now == attempt::phase::awaits_log &&
                driver_.log().durable_end() >= attempt_->upto.at) {
         attempt_->now = attempt::phase::running;
@@ -149,23 +189,36 @@ std::function<void(const result<void>&)> checkpointer::then(attempt_step next) {
     };
 }
 
+void checkpointer::pack_copy(const result<void>& /*before*/) try {
+    keyspace& copy = attempt_->content->image.objects;
+    if (pack_some(copy))
+        return driver_.run().post([next = then(&checkpointer::pack_copy)] { next({}); });
+    if (checkpoint_codec::is_on_disk(copy)) return write_some({});
+    give_up(
+        store_.refusal().value_or(error{errc::io_failed, "the folder of blocks cannot be made"}));
+} catch (const unreadable_block& why) {
+    give_up(why.error());
+}
+
 void checkpointer::write_some(const result<void>& /*before*/) {
-    if (auto written = attempt_->writer.write_some(); !written) return give_up(written.error());
-    if (!attempt_->writer.is_written())
+    if (!attempt_->writer)
+        attempt_->writer.emplace(store_, *std::exchange(attempt_->content, std::nullopt));
+    if (auto written = attempt_->writer->write_some(); !written) return give_up(written.error());
+    if (!attempt_->writer->is_written())
         return driver_.run().post([next = then(&checkpointer::write_some)] { next({}); });
-    release_later(driver_.run(), attempt_->writer.take_hot_keys());
+    release_later(driver_.run(), attempt_->writer->take_hot_keys());
     attempt_->now = attempt::phase::awaits_log;
     driver_.post(woken{});
 }
 
 void checkpointer::sync_next(const result<void>& before) {
     if (!before) {
-        attempt_->writer.note_failed_sync();
+        attempt_->writer->note_failed_sync();
         return give_up(before.error());
     }
-    if (file* next = attempt_->writer.next_to_sync())
+    if (file* next = attempt_->writer->next_to_sync())
         return next->sync_later(then(&checkpointer::sync_next));
-    auto named = attempt_->writer.commit();
+    auto named = attempt_->writer->commit();
     if (!named) return give_up(named.error());
     attempt_->named = std::move(*named);
     store_.folder()->sync_later(then(&checkpointer::finish));
@@ -205,14 +258,19 @@ void checkpointer::write_last(bool member_closes) try {
         core& closed = driver_.unlocked_core();
         const keyspace& state = closed.data.history.objects();
         if (saved_ && saved_->replacements != closed.data.history.replacements()) saved_.reset();
-        has_shrunk = state.packs_keys() && closed.is_area() &&
-                     state.state_bytes() < driver_.options().cache->area_bytes_min();
-        if (!state.packs_keys() || has_shrunk) return std::nullopt;
+        const key_cache& cache = *driver_.options().cache;
+        has_shrunk = state.state_bytes() < cache.area_bytes_min() &&
+                     (state.packs_keys() ? closed.is_area() : store_.has_checkpoint());
+        if (has_shrunk || !cache.wants_checkpoint(state) ||
+            (!state.packs_keys() && (!member_closes || !has_room_for_copy(state))))
+            return std::nullopt;
         // A start reads the whole segment in which its checkpoint lies.
         if (member_closes && saved_ && driver_.log().seek(closed.applied()) > saved_->at)
             return freeze(closed);
+        const bool is_unpacked = !state.packs_keys() || closed.data.pager.is_unpacking();
         if (!is_due(closed, true) &&
-            (!member_closes || state.evictable_bytes() < 2 * quickly_loaded_bytes))
+            (!member_closes || (is_unpacked ? saved_->hot_bytes : state.evictable_bytes()) <
+                                   2 * quickly_loaded_bytes))
             return std::nullopt;
         return freeze(closed);
     });
@@ -221,8 +279,13 @@ void checkpointer::write_last(bool member_closes) try {
                             driver_.environment().events);
     if (!last) return;
     keyspace& state = last->image.objects;
-    state.evict(driver_.options().cache, quickly_loaded_bytes,
-                (member_closes ? 64 : 1) * quickly_loaded_bytes, driver_.now().ms_since({}));
+    if (state.packs_keys()) {
+        state.evict(driver_.options().cache, quickly_loaded_bytes,
+                    (member_closes ? 64 : 1) * quickly_loaded_bytes, driver_.now().ms_since({}));
+    } else {
+        while (pack_some(state)) {
+        }
+    }
     if (!checkpoint_codec::is_on_disk(state)) return;
     checkpoint_writer out(store_, std::move(*last));
     result<void> done = driver_.storage().sync_audits_now();

@@ -7,7 +7,10 @@ class core;
 class driver;
 
 // Decides when an area writes a checkpoint, and writes it a record at a time. It needs no timer, because a
-// paged core steps each second. Loop thread only.
+// core of that size steps each second. Loop thread only.
+//
+// A state that fits its budget has no blocks. Its checkpoint is of a copy that is packed whole, so it is
+// written only in quiet times and at a close.
 //
 // A checkpoint replaces the old one once its blocks, and the log and the audit trail before it, are durable.
 // Nothing waits for it, and a failure is only a warning.
@@ -31,6 +34,11 @@ private:
         std::uint64_t work = 0;
         log_index at{};
         std::uint64_t replacements = 0;
+        std::uint64_t operations = 0;
+        std::uint64_t hot_bytes = 0; // that a start from there has to load
+
+        // In the units of cold_keys::work.
+        [[nodiscard]] std::uint64_t work_since(const progress& before) const;
     };
     struct attempt;
     using attempt_step = void (checkpointer::*)(const result<void>&);
@@ -41,6 +49,10 @@ private:
     void poll(core& locked);
     // Calls `next`, unless the present attempt was given up by then.
     [[nodiscard]] std::function<void(const result<void>&)> then(attempt_step next);
+    [[nodiscard]] bool has_room_for_copy(const keyspace& state) const;
+    // False once the copy is packed as far as it can be.
+    [[nodiscard]] bool pack_some(keyspace& copy) const;
+    void pack_copy(const result<void>& before);
     void write_some(const result<void>& before);
     void sync_next(const result<void>& before);
     void finish(const result<void>& before);
@@ -53,7 +65,7 @@ private:
     std::optional<progress> saved_;  // of the checkpoint on the disk
     std::uint64_t replacements_ = 0; // of the state, at the last step
     hlc oldest_change_;
-    std::uint64_t polled_work_ = 0;
+    progress polled_;
     instant next_poll_;
     instant not_before_;
     instant verifies_at_ = instant::never(); // the snapshot that the start has not read

@@ -154,7 +154,7 @@ result<void> driver::end() {
     auto written = has_failed() ? fail(why_closed()) : writes_.write_all_now();
     stop();
     if (!written) return written; // also where no space was left for the identity
-    if (core_->data.history.objects().packs_keys())
+    if (paging_ && options().cache->wants_checkpoint(core_->data.history.objects()))
         parts_.log->end_segment_at(parts_.log->end(), false);
     if (auto done = parts_.log->close_clean(); !done) return done;
     return parts_.identities->store_last(who, core_->data.ids.is_unsent_only_here());

@@ -186,6 +186,21 @@ std::uint64_t index_entries::pack_next(block_table& into, std::string& hand) {
     return into.block_bytes() + before_bytes - unpacked_bytes_;
 }
 
+std::uint64_t index_entries::unpack_block() {
+    auto table = std::make_shared<block_table>(*table_);
+    std::uint64_t done = 0;
+    if (!table->blocks().empty()) {
+        for (block_reader in = table->take_first(); const auto one = in.next();) {
+            const ranked_key entry = entry_named(one->key).value();
+            if (!drop(removed_, rank_less::probe(entry))) add(added_, entry);
+            done += 4 * entry_bytes;
+        }
+    }
+    hollow_.clear();
+    table_ = table->blocks().empty() ? nullptr : std::move(table);
+    return done;
+}
+
 std::size_t index_entries::compact(const block_table& keys, std::size_t blocks_max) {
     if (!table_) return 0;
     auto table = writable_table(keys);

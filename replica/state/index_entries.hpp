@@ -102,6 +102,8 @@ public:
     // blocks are like those of `keys`, and lie in files of their own.
     std::uint64_t pack(const block_table& keys, std::uint64_t wanted_bytes,
                        std::uint64_t work_bytes);
+    // Moves the entries of one block back to memory, and drops the table with the last. Gives the work.
+    std::uint64_t unpack_block();
     // As in block_table.
     std::size_t compact(const block_table& keys, std::size_t blocks_max);
 

@@ -93,7 +93,7 @@ public:
                     undo_log* undo) {
         return apply(op, value(op.argument), at, stamp, dependencies, undo, nullptr);
     }
-    // Whether `build` can create that key: it is surely unknown, and none of weft's own.
+    // Whether `build` can create that key: it does not exist, and is none of weft's own.
     [[nodiscard]] bool may_build(std::string_view key) const;
     // Applies the operations with which one change creates such a key, and makes a flat record of them.
     // Gives a step for each. Gives none, and changes nothing, unless flat_builder takes them all.
@@ -131,9 +131,9 @@ public:
     [[nodiscard]] map_view find_map(std::span<const std::string_view> path) const;
     // The same for `find_record`.
     [[nodiscard]] map_view find_map_record(std::span<const std::string_view> path) const;
-    // The map of that key, if the key is flat.
-    [[nodiscard]] flat_map flat_map_of(std::string_view key) const;
-    // Whether that key is a flat record.
+    // The map of that key, if the key is a flat record, in memory or in a block. `counts`: for the status.
+    [[nodiscard]] flat_map flat_map_of(std::string_view key, bool counts = false) const;
+    // Whether that key is such a record.
     [[nodiscard]] bool is_flat(std::string_view key) const { return cold_ && has_flat(key); }
     // The only value of a register in a flat record, or value::absent if the record lacks that register.
     // Nothing if the key is not flat, or the register has to be decoded.
@@ -241,6 +241,8 @@ public:
     [[nodiscard]] bool is_paged() const { return cold_ != nullptr; }
     // Whether keys may lie in blocks, as they do after the first `evict`.
     [[nodiscard]] bool packs_keys() const;
+    // Moves about so many bytes of packed keys back to memory. With the last, the state stops packing keys.
+    void unpack(std::uint64_t work_bytes);
     // Makes a flat record of each hot key that can be one.
     void flatten();
     // This state, or a copy without packed keys. That is valid until the next write.

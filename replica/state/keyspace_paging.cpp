@@ -20,19 +20,21 @@ const map_store& keyspace::paged_root_of(std::span<const std::string_view> path,
 
 bool keyspace::has_flat(std::string_view key) const {
     const flat_keys::record_map& all = cold_->flat().records();
-    return !all.empty() && all.find(child_ref{key, {}}) != nullptr;
+    return (!all.empty() && all.find(child_ref{key, {}}) != nullptr) ||
+           (cold_->packs_keys() && cold_->pin_packed_flat(*this, key) != nullptr);
 }
 
-flat_map keyspace::flat_map_of(std::string_view key) const {
-    if (!cold_ || cold_->flat().records().empty()) return {};
+flat_map keyspace::flat_map_of(std::string_view key, bool counts) const {
+    if (!cold_ || cold_->flat().tables().shapes() == 0) return {};
     const flat_record* record = cold_->flat().records().find(child_ref{key, {}});
+    if (record != nullptr && counts) cold_->count_hit();
+    if (record == nullptr) record = cold_->pin_packed_flat(*this, key);
     return record == nullptr ? flat_map() : flat_map(record->content(), cold_->flat().tables());
 }
 
 map_view keyspace::find_map_record(std::span<const std::string_view> path) const {
-    const flat_map top = cold_ && !path.empty() ? flat_map_of(path[0]) : flat_map();
+    const flat_map top = cold_ && !path.empty() ? flat_map_of(path[0], true) : flat_map();
     if (!top) return find_record(path, {type_kind::map});
-    cold_->count_hit();
     if (path.size() == 1) return map_view(top);
     const auto cell = top.locate(path.subspan(1), {type_kind::map}, nullptr);
     return cell ? map_view(top.map_in(cell->content)) : map_view();
@@ -63,11 +65,10 @@ std::vector<type_id> keyspace::types_at(std::span<const std::string_view> path) 
 
 std::optional<value> keyspace::find_flat_register(std::span<const std::string_view> path,
                                                   type_id type) const {
-    const flat_map top = flat_map_of(path[0]);
+    const flat_map top = flat_map_of(path[0], true);
     if (!top) return std::nullopt;
     const std::optional<flat_cell> cell = top.locate(path.subspan(1), type, nullptr);
     if (cell && cell->form != cell_form::write) return std::nullopt;
-    cold_->count_hit();
     return cell ? flat_map::value_in(cell->content) : value::absent();
 }
 
@@ -136,19 +137,19 @@ bool keyspace::has_pinned_keys() const { return cold_->has_pins(); }
 
 bool keyspace::packs_keys() const { return cold_ && cold_->packs_keys(); }
 
-void keyspace::flatten() {
-    if (!cold_) cold_.reset(new cold_keys());
-    cold_->flatten(*this);
-}
+void keyspace::flatten() { cold_keys::of_state(*this).flatten(*this); }
 
 void keyspace::evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
                      std::uint64_t work_bytes, std::int64_t now_ms,
                      std::shared_ptr<block_sink> sink, sibling_listener* listener) {
-    if (!cold_) cold_.reset(new cold_keys());
-    if (!cold_->packs_keys()) cold_->begin_packing(cache);
+    if (!cold_keys::of_state(*this).packs_keys()) cold_->begin_packing(cache);
     if (listener != nullptr) cold_->set_listener(listener);
     if (sink) cold_->set_sink(std::move(sink));
     cold_->evict(*this, bytes_max, work_bytes, now_ms);
+}
+
+void keyspace::unpack(std::uint64_t work_bytes) {
+    if (cold_->unpack(*this, work_bytes) && cold_->flat().records().empty()) cold_.reset();
 }
 
 bool keyspace::purge_blocks(block_purge& progress) {

@@ -45,12 +45,12 @@ public:
     }
 
     // Gives nothing if the key has to be hot. The result lives as long as this object and the chunk.
-    [[nodiscard]] std::optional<packed_key> count_as_cold(keyspace& of) {
+    [[nodiscard]] std::optional<packed_key> count_as_cold(keyspace& of, bool packs) {
         inserter_.finish();
         field_sizes_.varint(0);
         return cold_keys::count_unlisted(
             of, objects_, moments_,
-            {.key = key_, .parts = parts_, .field_sizes = field_sizes_.view()});
+            {.key = key_, .parts = parts_, .field_sizes = field_sizes_.view()}, packs, flat_);
     }
 
     // Afterwards the keyspace has what it would have after a `load` of each part.
@@ -78,11 +78,12 @@ private:
     std::string_view field_;
     std::size_t field_begin_ = 0;
     byte_writer field_sizes_;
+    bytes flat_;
 };
 
-// Once the state is beyond its budget, a key that came into the tree would only be packed again, into the
-// bytes in which it has come. So such a key is built aside, to check and to hash it, and its bytes go into a
-// block. Every other key, and the last one of each chunk, is loaded part by part.
+// A record becomes flat, and beyond the budget any key would only be packed again. So such a key is built
+// aside, to check and to hash it, and never enters the tree. Every other key, and the last one of each chunk,
+// is loaded part by part.
 class image_loader {
 public:
     image_loader(keyspace& into, paging pages, key_filter wanted)
@@ -92,7 +93,7 @@ public:
         const std::string_view key = part.path.front();
         if (arriving_ && arriving_->key() != key) pack_arrived();
         if (!wanted_ || wanted_(key)) {
-            if (!arriving_ && may_skip_tree(key)) arriving_.emplace(part);
+            if (!arriving_ && may_skip_tree(part)) arriving_.emplace(part);
             if (!arriving_ || !arriving_->add(part)) load(part);
         }
         if (!part.ends_chunk) return;
@@ -101,8 +102,11 @@ public:
     }
 
 private:
-    [[nodiscard]] bool may_skip_tree(std::string_view key) const {
-        return pager_.is_packing() && (packed_.empty() || packed_.back().key < key) &&
+    [[nodiscard]] bool may_skip_tree(const image_part& first) const {
+        const std::string_view key = first.path.front();
+        if (first.kept_names > 0) return false;
+        if (!pager_.is_packing()) return first.path.size() > 1 && into_.may_build(key);
+        return (packed_.empty() || packed_.back().key < key) &&
                into_.cold()->is_unknown(into_, key);
     }
 
@@ -122,25 +126,37 @@ private:
     }
 
     void pack_arrived() {
-        const std::optional<packed_key> cold = arriving_->count_as_cold(into_);
+        const bool packs = pager_.is_packing();
+        const std::optional<packed_key> cold = arriving_->count_as_cold(into_, packs);
         if (!cold) return load_arrived();
-        packed_.push_back(*cold);
-        field_sizes_.raw(cold->field_sizes);
+        if (packs) {
+            packed_.push_back(*cold);
+            made_.raw(made_part_of(packed_.back()));
+        } else {
+            cold_keys::of_state(into_).add_counted(*cold);
+            pager_.before_part(into_, cold->key);
+        }
         arriving_.reset();
+    }
+
+    // What does not lie in the chunk.
+    static byte_view& made_part_of(packed_key& one) {
+        return one.is_flat() ? one.parts : one.field_sizes;
     }
 
     void list_packed() {
         if (packed_.empty()) return;
         std::uint64_t state_bytes = 0;
-        byte_view sizes = field_sizes_.view();
+        byte_view left = made_.view();
         for (packed_key& one : packed_) {
-            one.field_sizes = sizes.first(one.field_sizes.size());
-            sizes = sizes.subspan(one.field_sizes.size());
+            byte_view& made = made_part_of(one);
+            made = left.first(made.size());
+            left = left.subspan(made.size());
             state_bytes += one.state_bytes;
         }
         cold_keys::list_counted(into_, packed_);
         packed_.clear();
-        field_sizes_.clear();
+        made_.clear();
         pager_.note_packed(state_bytes);
     }
 
@@ -148,9 +164,9 @@ private:
     job_pager pager_;
     key_filter wanted_;
     std::optional<arriving_key> arriving_;
-    // Keys of this chunk that are counted, and in no block yet. Their `field_sizes` lie in the next member.
+    // Keys of this chunk that are counted, and in no block yet. The next member has what was made for them.
     std::vector<packed_key> packed_;
-    byte_writer field_sizes_;
+    byte_writer made_;
 };
 
 } // namespace

@@ -77,6 +77,10 @@ public:
     }
     // If not, what it gives lies in the keyspace itself.
     [[nodiscard]] bool is_packed() const { return kept_ != nullptr; }
+    // Whether `key` is valid only while this object lives.
+    [[nodiscard]] bool has_short_lived_key() const {
+        return record_ != nullptr ? record_->lies_in_block() : is_packed();
+    }
     // As packed_key::is_record. False for a key that is not packed.
     [[nodiscard]] bool is_record() const { return record_ != nullptr; }
     // Whether it is a flat record.

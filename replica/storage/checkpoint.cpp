@@ -12,16 +12,12 @@ namespace weft {
 namespace {
 
 // Raise it with each change to the records, to blocks, or to which keys are resident.
-constexpr std::uint32_t checkpoint_layout = 4;
-constexpr std::uint32_t checkpoint_layout_min = 3; // of 0.5.0, whose keys have no marks
-constexpr std::uint32_t checkpoint_level_min =
-    6;                                        // later levels have not changed what a state holds
-constexpr std::uint32_t checkpoint_level = 7; // the one that is written, so that 0.6.0 can read it
+constexpr std::uint32_t checkpoint_layout = 5;
 
 bytes first_record_of(const checkpoint& content, const block_store::file_list& files) {
     byte_writer out;
     out.u32(checkpoint_layout);
-    out.u32(checkpoint_level);
+    out.u32(format_level);
     out.varint(content.base ? static_cast<std::uint64_t>(*content.base) + 1 : 0);
     out.u64(content.oldest_change.raw);
     out.text(as_text(content.removals));
@@ -36,8 +32,7 @@ result<block_store::file_list> read_first_record(byte_view record, block_store& 
     byte_reader in(record);
     const std::uint32_t layout = in.u32();
     const std::uint32_t level = in.u32();
-    if (layout < checkpoint_layout_min || layout > checkpoint_layout ||
-        level < checkpoint_level_min || level > format_level)
+    if (layout != checkpoint_layout || level > format_level)
         return fail(errc::outdated, "the checkpoint is of another release");
     if (const std::uint64_t base = in.varint()) into.base = log_index{base - 1};
     into.oldest_change = hlc{in.u64()};
@@ -101,7 +96,7 @@ result<checkpoint> read_checkpoint(const std::shared_ptr<block_store>& store,
         const std::pair place(in.offset, in.crc);
         const auto record = in.next();
         if (record && may_pack && checkpoint_codec::decoder::has_hot_keys(*record) &&
-            state.state().state_bytes() > cache->budget_bytes()) {
+            state.hot_bytes() > cache->budget_bytes()) {
             late = late.value_or(place);
             continue;
         }

@@ -107,7 +107,6 @@ class Released(Case):
             self.has_areas(node, expected)
             self.assertEqual(node.value("limit:speed"), 5)  # the later write is 80
             self.assertEqual(node.do("tree list", "part:").splitlines(), expected["tree"])
-        self.assertNotIn("blocks.rebuilding", depot.events())
         listed = json.loads(depot.do("members", "--json"))
         self.assertEqual((listed["plan"]["kind"], listed["root"]), ("tree", "robot"))
         self.assertEqual(Node(self, "tab", listen=None).value("limit:speed", "--area", "site:1"), 5)
@@ -120,14 +119,14 @@ class Released(Case):
 
     def has_packed_keys(self, version):
         self.unpack(version, "packed")
-        for budget in ("0", "unlimited"):
+        for budget, rebuilds in (("0", True), ("0", False), ("unlimited", False)):
             node = Node(self, "packed", "--cache-bytes", budget, cluster="golden")
             self.has_areas(node, {"areas": json.loads((version / "packed.json").read_text())})
             for area in ("", "site:1"):
                 found = node.do("sql", "select key from job where state = 3", "--csv", "--area", area)
                 self.assertCountEqual(found.split()[1:], [f"job:{number}" for number in (0, 7, 11, 15, 19)])
             self.assertEqual(node.stop(), 0)
-            self.assertNotIn("blocks.rebuilding", node.events())
+            self.assertEqual("blocks.rebuilding" in node.events(), rebuilds)
 
     def test_the_archive_of_0_5_0(self):
         self.restores(RELEASED / "0.5.0")

@@ -264,11 +264,11 @@ void area_world::run() {
     }
     if (problems_.empty()) run_to(drawn_.end_us);
     for (auto phase :
-         {&area_world::heal, &area_world::settle, &area_world::check_workloads,
-          &area_world::check_promises, &area_world::check_rights, &area_world::check_expired,
-          &area_world::check_archive, &area_world::check_presence, &area_world::check_quiet,
-          &area_world::check_last_writes, &area_world::check_restarts, &area_world::check_events,
-          &area_world::check_revert, &area_world::check_outage}) {
+         {&area_world::heal, &area_world::settle, &area_world::give_up_lost_cluster,
+          &area_world::check_workloads, &area_world::check_promises, &area_world::check_rights,
+          &area_world::check_expired, &area_world::check_archive, &area_world::check_presence,
+          &area_world::check_quiet, &area_world::check_last_writes, &area_world::check_restarts,
+          &area_world::check_events, &area_world::check_revert, &area_world::check_outage}) {
         if (problems_.empty()) (this->*phase)();
     }
     if (problems_.empty() || !options_.print) return;
@@ -452,11 +452,12 @@ void area_world::expect_refusal(std::size_t index, const std::vector<area_write>
     for (const area_write& part : parts) {
         const holding& h = m.areas[part.area];
         bool spends = part.what == area_write::kind::sell || part.what == area_write::kind::give;
-        expected = expected || (h.is == tenure::releasing && why.code == errc::not_held) ||
-                   (!h.here && why.code == errc::not_here_yet) ||
-                   (m.wiped && why.code == errc::not_here_yet && status && status->awaits_restore) ||
-                   (part.area == 0 && why.code == errc::outdated && awaits_state) ||
-                   (spends && why.code == errc::bound_exceeded);
+        expected =
+            expected || (h.is == tenure::releasing && why.code == errc::not_held) ||
+            (!h.here && why.code == errc::not_here_yet) ||
+            (m.wiped && why.code == errc::not_here_yet && status && status->awaits_restore) ||
+            (part.area == 0 && why.code == errc::outdated && awaits_state) ||
+            (spends && why.code == errc::bound_exceeded);
     }
     if (!expected) problem(place(index, parts[0].area) + " takes no write: " + to_string(why));
 }

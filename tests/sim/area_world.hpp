@@ -142,6 +142,7 @@ private:
     void partition(std::int64_t for_ms, random_generator& random);
     void disturb(std::int64_t for_ms);
     void heal();
+    void give_up_lost_cluster();
     void cut_off(const std::vector<std::size_t>& group, std::int64_t for_ms);
     void roll_back(std::size_t index, random_generator& random);
     void reset(std::size_t index, std::size_t keeper);
@@ -257,6 +258,7 @@ private:
     std::optional<std::size_t> keeper_; // the member that those with an empty disk join
     bool trouble_at_news_ = false;
     bool healed_ = false;
+    bool is_quiet_ = false;           // no frame about areas is expected
     bool is_archive_foreign_ = false; // all disks were lost, so the archive refuses the members
     std::vector<time_bounds> forks_;  // from each rollback until it had healed, by wall_ms
     instant begin_; // the times of steps count from here; it moves on by what steps take

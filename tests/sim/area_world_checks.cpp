@@ -19,8 +19,8 @@ errc error_of(const result<T>& outcome) {
     return outcome ? errc{} : outcome.error().code;
 }
 
-// Empty for the frames inside of channels, which are too many to tell.
-std::string tell_area_frame(byte_view content) {
+// The frames inside of channels are too many to tell, unless there should be none.
+std::string tell_area_frame(byte_view content, bool with_data) {
     area_frame frame = decode_area_frame(content).value_or(area_frame{});
     if (auto* opens = std::get_if<channel_open>(&frame)) return "opens " + opens->of.area;
     if (auto* gone = std::get_if<area_withdrawal>(&frame)) return "withdraws " + gone->area;
@@ -28,6 +28,9 @@ std::string tell_area_frame(byte_view content) {
         return "closes " + closes->of.area + (closes->idle ? ", which is idle" : "");
     if (auto* part = std::get_if<part_frame>(&frame); part && part->what != part_frame::step::data)
         return "step " + std::to_string(std::to_underlying(part->what)) + " for a part of a file";
+    if (std::holds_alternative<area_comparison>(frame)) return "compares areas";
+    if (auto* data = std::get_if<channel_data>(&frame); data && with_data)
+        return std::to_string(data->body.size()) + " bytes in " + data->area;
     if (std::holds_alternative<device_terms>(frame)) return "states the terms";
     std::string out;
     if (auto* offer = std::get_if<area_offer>(&frame)) {
@@ -178,7 +181,7 @@ void area_world::check_erased(std::size_t index, std::size_t area) {
 void area_world::check_frame(const std::string& from, const std::string& to, byte_view body) {
     if (!body.empty() && body.front() == area_mark) {
         ++area_frames_;
-        if (std::string what = options_.print ? tell_area_frame(body.subspan(1)) : "";
+        if (std::string what = options_.print ? tell_area_frame(body.subspan(1), is_quiet_) : "";
             !what.empty())
             note(from + " to " + to + ": " + what);
     }
@@ -401,7 +404,9 @@ void area_world::check_quiet() {
 
 std::string area_world::unrest_in_window() {
     std::uint64_t before = area_frames_;
+    is_quiet_ = true;
     run_ms(limits::area_idle_ms + 5'000);
+    is_quiet_ = false;
     if (area_frames_ != before && !(devices_ && devices_->asks_for_holders()))
         return "a quiet cluster sends " + std::to_string(area_frames_ - before) +
                " frames about areas";

@@ -353,6 +353,21 @@ void area_world::reset(std::size_t index, std::size_t keeper) {
     }
 }
 
+// No member has anything that shows the archive to be its cluster's. An operator starts anew, as advised.
+void area_world::give_up_lost_cluster() {
+    for (std::size_t office = 0; office < drawn_.full; ++office) {
+        if (members_[office].gone || !at(office)->status().value().awaits_restore) continue;
+        auto has_kept_disk = [](const member_state& m) { return m.full && !m.wiped; };
+        if (std::ranges::any_of(members_, has_kept_disk))
+            return problem(at(office).name() + " asks for a restore, and an office has the data");
+        stop(office);
+        at(office).options().new_cluster = true;
+        start(office);
+        at(office).options().new_cluster = false;
+        settle();
+    }
+}
+
 void area_world::heal() {
     note("all is healed");
     healed_ = true;

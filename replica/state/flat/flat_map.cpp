@@ -96,6 +96,39 @@ value flat_map::value_in(byte_view write) {
     return kind == value_kind::integer ? value(in.zigzag()) : decode_value(in);
 }
 
+void flat_map::add_shapes(number_list& out) const {
+    out.push_back(static_cast<std::uint16_t>(cells_.head()));
+    for (const flat_field& one : *shape_) {
+        if (one.form == cell_form::map || one.form == cell_form::list)
+            add_shapes({one.form, cell(one)}, out);
+    }
+}
+
+void flat_map::add_shapes(const flat_cell& of, number_list& out) const {
+    if (of.form == cell_form::map) return map_in(of.content).add_shapes(out);
+    if (of.form != cell_form::list) return;
+    const flat_table elements = elements_in(of.content);
+    for (std::size_t at = 0; at < elements.size(); ++at) {
+        const byte_view one = elements.cell(at); // its form, and for an object the type
+        if (const auto form = std::to_integer<std::uint8_t>(one[0]); form != 0)
+            add_shapes({cell_form{form}, one.subspan(2)}, out);
+    }
+}
+
+flat_map::number_list flat_map::shape_numbers() const {
+    number_list out;
+    add_shapes(out);
+    return out;
+}
+
+bool flat_map::is_plain() const {
+    return std::ranges::all_of(shape_numbers(), [this](std::uint16_t number) {
+        return std::ranges::all_of(*tables_->shape(number), [](const flat_field& one) {
+            return is_plain_kind(one.key.type().kind);
+        });
+    });
+}
+
 stamped_dot flat_map::base() const {
     byte_reader in(record_);
     return read_flat_base(in, *tables_);

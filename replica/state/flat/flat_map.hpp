@@ -5,7 +5,8 @@
 
 #include <span>
 
-// Reads a flat record in place. Unlike decode_flat it trusts the bytes: this process has encoded them.
+// Reads a flat record in place. Unlike decode_flat it trusts the bytes: this member has encoded them,
+// and on disk they have a checksum.
 namespace weft {
 
 // The cells of a map or list in a flat record.
@@ -19,6 +20,7 @@ public:
     [[nodiscard]] static std::size_t number_at(const std::byte* at) {
         return std::to_integer<std::size_t>(at[0]) + (std::to_integer<std::size_t>(at[1]) << 8U);
     }
+    [[nodiscard]] std::size_t head() const { return number_at(ends_ - 2); }
     // The number of cells.
     [[nodiscard]] std::size_t size() const { return size_; }
     // The bytes of a cell.
@@ -35,6 +37,13 @@ private:
     const std::byte* ends_ = nullptr;
     std::size_t size_ = 0;
 };
+
+// The kinds that the builder takes. Others are decoded for each read, and thawed by each write, so a record
+// with one of them is flat only in a block.
+[[nodiscard]] constexpr bool is_plain_kind(type_kind kind) {
+    return is_register(kind) || kind == type_kind::map || kind == type_kind::list ||
+           kind == type_kind::list_objects || kind == type_kind::remove_wins_map;
+}
 
 // An object somewhere in a flat record.
 struct flat_cell {
@@ -75,12 +84,20 @@ public:
     // The object of a list's element; nothing if that is a value, or an object of another type.
     [[nodiscard]] static std::optional<flat_cell> object_in(byte_view element, type_id type);
 
+    // The shapes of this map and of all maps in it, with repetitions.
+    using number_list = short_vector<std::uint16_t, 32>;
+    [[nodiscard]] number_list shape_numbers() const;
+    // Whether all fields of these shapes are of a plain kind.
+    [[nodiscard]] bool is_plain() const;
+
     // What the dots of the record count from.
     [[nodiscard]] stamped_dot base() const;
     // A tree with only that field, and with the objects of a list.
     [[nodiscard]] map_store decode(const flat_field& only) const;
 
 private:
+    void add_shapes(number_list& out) const;
+    void add_shapes(const flat_cell& of, number_list& out) const;
     [[nodiscard]] std::size_t index_of(const flat_field& one) const {
         return static_cast<std::size_t>(&one - shape_->data());
     }

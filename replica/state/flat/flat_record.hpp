@@ -6,7 +6,8 @@
 #include <optional>
 
 // A flat record is a key whose only object is a map, as one string of bytes. Its names, types and replica ids
-// lie in the flat_tables of its keyspace. It is only in memory, so its form may change in any release.
+// lie in the flat_tables of its keyspace. It lies only in memory and in `blocks/`, so its form may change in
+// any release, together with the layout of the checkpoint.
 //
 //   record   origin, counter and stamp of its oldest write when it was encoded; 0, or 1 and the dot of the
 //            mark "never expires"; then a map
@@ -59,6 +60,10 @@ private:
 // however large the map is.
 [[nodiscard]] std::optional<bytes> encode_flat(const map_store& fields, const expiry_store& moments,
                                                flat_tables::numbering& numbers);
+
+// Appends what image_chunks::pack gives for the key as a tree. It trusts the bytes, as flat_map does.
+void write_flat_parts(byte_writer& out, std::string_view key, byte_view record,
+                      const flat_tables& tables);
 
 // A flat record as a tree.
 struct decoded_record {

@@ -3,6 +3,7 @@
 #include "crdt/object.hpp"
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
@@ -34,8 +35,8 @@ struct flat_shape_less {
     [[nodiscard]] bool operator()(const flat_shape& a, const flat_shape& b) const;
 };
 
-// The shapes and replica ids that the flat records of one keyspace name by numbers. The tables only grow.
-// Copies are O(1) and independent.
+// The shapes and replica ids that the flat records of one keyspace name by numbers. A shape goes with its
+// last record, because its names may be deleted data. Copies are O(1) and independent.
 class flat_tables {
 public:
     // Null if no shape has that number.
@@ -48,9 +49,20 @@ public:
         return all_->origins[number];
     }
     // How many shapes there are.
-    [[nodiscard]] std::size_t shapes() const { return all_ ? all_->shapes.size() : 0; }
+    [[nodiscard]] std::size_t shapes() const { return all_ ? all_->shape_numbers.size() : 0; }
     // An estimate for both tables.
     [[nodiscard]] std::uint64_t memory_bytes() const;
+
+    // Each record that names shapes is counted once, for as long as its key is flat, in memory or in a block.
+    void add_record(byte_view record);
+    void drop_record(byte_view record);
+    // Whether exactly these records are counted: `for_each` gives them to its argument.
+    void check_invariants(
+        const std::function<void(const std::function<void(byte_view)>&)>& for_each) const;
+
+    // With the counts. Malformed bytes are an error of the reader.
+    void encode_to(byte_writer& out) const;
+    [[nodiscard]] static flat_tables decode_from(byte_reader& in);
 
     // Gives numbers to the shapes and origins of one record. The new ones enter the tables together, or not
     // at all, so a record that stays a tree uses up nothing.
@@ -74,6 +86,7 @@ private:
     struct entries {
         std::vector<flat_shape> shapes;
         std::map<flat_shape, std::size_t, flat_shape_less> shape_numbers;
+        std::vector<std::size_t> free_numbers; // of shapes; the last one is given first
         std::size_t shapes_bytes = 0;
         std::vector<replica_id> origins; // no more than a version vector has
         std::map<replica_id, std::size_t> origin_numbers;
@@ -83,7 +96,17 @@ private:
         void destroy() noexcept; // for counted_pointer
     };
 
+    struct shared_uses {
+        std::vector<std::uint64_t> of_shapes;
+        std::atomic<std::uint32_t> owners{1};
+        void destroy() noexcept; // for counted_pointer
+    };
+
+    [[nodiscard]] entries& own_entries();
+    [[nodiscard]] std::vector<std::uint64_t>& own_uses();
+
     counted_pointer<shared_entries> all_; // null while they are empty
+    counted_pointer<shared_uses> uses_;   // apart, because each new record changes them
 };
 
 } // namespace weft

@@ -10,7 +10,7 @@
 namespace weft {
 namespace {
 
-// A key's marks lie above its size, so the blocks of 0.5.0 read as having none.
+// A key's marks lie above its size.
 constexpr unsigned marks_shift = 26;
 
 struct last_block {
@@ -76,8 +76,8 @@ bytes parts_of_name(std::string_view name) {
     return out.take();
 }
 
-block_reader::block_reader(const key_block& of)
-    : source_(of.stored.source), raw_(raw_content_of(of)), in_(*raw_) {}
+block_reader::block_reader(const key_block& of, const flat_tables* tables)
+    : source_(of.stored.source), tables_(tables), raw_(raw_content_of(of)), in_(*raw_) {}
 
 [[gnu::flatten]] std::optional<packed_key> block_reader::next() {
     if (in_.at_end()) return std::nullopt;
@@ -90,12 +90,18 @@ block_reader::block_reader(const key_block& of)
     if (out.is_hidden() && (out.moment_ms <= 0 || out.moment_ms == never_ms)) source_->reject();
     out.field_sizes = in_.raw(in_.varint());
     out.parts = in_.raw(in_.varint());
+    out.source = source_.get();
+    if (!in_.good()) source_->reject();
+    if (out.is_flat()) { // it has its key in place of the sizes
+        out.key = as_text(std::exchange(out.field_sizes, {}));
+        out.tables = tables_;
+        return out;
+    }
     byte_reader first_part(out.parts); // its type, the lead of its path, and then the key
     (void)first_part.u8();
     (void)first_part.varint();
     out.key = as_text(first_part.raw(first_part.varint()));
-    out.source = source_.get();
-    if (!in_.good() || !first_part.good()) source_->reject();
+    if (!first_part.good()) source_->reject();
     return out;
 }
 
@@ -116,12 +122,12 @@ void block_table::for_each(std::string_view first, const visitor& visit) const {
 }
 
 void block_table::for_each(std::string_view first,
-                           const std::function<bool(std::string_view)>& ends,
-                           const visitor& visit) const {
+                           const std::function<bool(std::string_view)>& ends, const visitor& visit,
+                           const flat_tables* tables) const {
     for (auto at = blocks_.lower_bound(child_ref{first, {}}); at != blocks_.end(); ++at) {
         const bool is_named = at->value.has_one_key;
         if (is_named && ends(at->key.name())) return;
-        for (block_reader in(at->value); const auto one = in.next();) {
+        for (block_reader in(at->value, tables); const auto one = in.next();) {
             if (one->key >= first && ((!is_named && ends(one->key)) || !visit(*one))) return;
         }
     }
@@ -132,7 +138,7 @@ std::size_t block_table::count_between(std::string_view first, std::string_view 
     const auto begin = blocks_.lower_bound(child_ref{first, {}});
     for (auto at = begin; at != blocks_.end(); ++at) {
         const bool is_last = at->key.name() >= end;
-        if (at != begin && !is_last && at->value.keys > 0) {
+        if (at != begin && !is_last) {
             out += at->value.keys;
             continue;
         }
@@ -162,6 +168,12 @@ std::string block_table::any_key(std::uint64_t chance) const {
 
 void block_table::update(std::span<const packed_key> changes, std::int64_t now_ms) {
     while (!changes.empty()) changes = changes.subspan(update_block(changes, now_ms));
+}
+
+block_reader block_table::take_first(const flat_tables* tables) {
+    block_reader out(blocks_.begin()->value, tables);
+    (void)unlist(child_key(blocks_.begin()->key));
+    return out;
 }
 
 // Rewrites the block of the first change, together with a small block before it. Gives the number of changes
@@ -227,7 +239,7 @@ void block_table::add_block(std::span<const packed_key> keys, std::int64_t now_m
         WEFT_CHECK(one.state_bytes >> marks_shift == 0);
         raw.varint(one.state_bytes | std::uint64_t{one.marks} << marks_shift);
         marks |= one.marks;
-        raw.text(as_text(one.field_sizes));
+        raw.text(one.is_flat() ? one.key : as_text(one.field_sizes));
         raw.text(as_text(one.parts));
         if (one.due_ms() > now_ms) due_ms = std::min(due_ms, one.due_ms());
     }
@@ -348,7 +360,7 @@ void block_table::check_invariants() const {
             marks |= one->marks;
         }
         WEFT_CHECK(marks == listed.value.marks);
-        WEFT_CHECK(listed.value.keys == keys || listed.value.keys == 0);
+        WEFT_CHECK(listed.value.keys == keys);
         WEFT_CHECK(before == listed.key.name() && listed.value.has_one_key == (keys == 1));
         again.list(before, listed.value);
     }

@@ -18,7 +18,7 @@ struct key_block {
     std::int64_t due_ms = never_ms; // the next moment of its keys
     std::uint8_t marks = 0;
     bool has_only_records = false;
-    std::uint32_t keys = 0;   // 0 in a block of 0.5.0, which has to be read for that
+    std::uint32_t keys = 0;
     std::uint64_t serial = 0; // unique in the process, so that caches can name the block
 };
 
@@ -29,7 +29,8 @@ struct key_block {
 // decompressed, because one write asks for its key several times.
 class block_reader {
 public:
-    explicit block_reader(const key_block& of);
+    // Without `tables`, the content of flat records can only be copied.
+    explicit block_reader(const key_block& of, const flat_tables* tables = nullptr);
 
     [[nodiscard]] std::optional<packed_key> next();
     // Passes over lesser keys.
@@ -37,6 +38,7 @@ public:
 
 private:
     std::shared_ptr<const block_source> source_;
+    const flat_tables* tables_;
     std::shared_ptr<bytes> raw_;
     byte_reader in_;
 };
@@ -62,7 +64,7 @@ public:
     void for_each(std::string_view first, const visitor& visit) const;
     // The same, but it also ends before a key whose name `ends`. A large key is not read for that question.
     void for_each(std::string_view first, const std::function<bool(std::string_view)>& ends,
-                  const visitor& visit) const;
+                  const visitor& visit, const flat_tables* tables = nullptr) const;
     // How many keys lie from `first` up to, and without, `end`. Reads the blocks at both ends.
     [[nodiscard]] std::size_t count_between(std::string_view first, std::string_view end) const;
     // Visits the keys that have one of these marks, and reads only their blocks.
@@ -72,6 +74,8 @@ public:
     [[nodiscard]] std::string any_key(std::uint64_t chance) const;
     // Replaces, adds or removes these keys, which are in order. Moments up to `now_ms` are not due again.
     void update(std::span<const packed_key> changes, std::int64_t now_ms);
+    // Removes the first block, and gives its keys. There must be one. After a failed read it is still there.
+    [[nodiscard]] block_reader take_first(const flat_tables* tables = nullptr);
     // The keys whose moments have come since the last call, and perhaps some of earlier calls.
     [[nodiscard]] std::vector<std::string> take_due(std::int64_t now_ms);
     // No further key is due before this.

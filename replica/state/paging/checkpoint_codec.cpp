@@ -8,13 +8,13 @@ namespace {
 enum class checkpoint_record : std::uint8_t {
     hot_keys,
     written_names,
-    blocks, // as counted_blocks, in 0.5.0
+    flat_keys,
     totals,
     index,
     added_entries,
     removed_entries,
     hidden_keys,
-    counted_blocks, // of the last index before it, or else of the keys
+    blocks, // of the last index before it, or else of the keys
 };
 
 constexpr std::size_t checkpoint_record_bytes = 128U << 10U;
@@ -52,8 +52,8 @@ checkpoint_codec::file_list checkpoint_codec::files_of(const keyspace& state) {
     return out;
 }
 
-std::array<bool*, 4> checkpoint_codec::flags_of(keyspace& state) {
-    return {&state.had_sums_, &state.had_documents_, &state.expiries_.was_used_,
+std::array<bool*, 5> checkpoint_codec::flags_of(keyspace& state) {
+    return {&state.had_sums_, &state.had_documents_, &state.had_texts_, &state.expiries_.was_used_,
             &state.expiries_.had_carried_};
 }
 
@@ -62,34 +62,25 @@ bytes checkpoint_codec::totals_of(keyspace& state) {
     for (const bool* flag : flags_of(state)) out.u8(*flag ? 1 : 0);
     out.u32(state.root_.kinds());
     const cold_keys& cold = *state.cold_;
-    object_weight packed = cold.weight_;
-    packed.subtract(cold.flat_weight_);
-    out.varint(state.cold_objects_ - cold.flat_.records().size());
+    out.varint(state.cold_objects_);
     out.varint(cold.expiring_);
     out.varint(cold.expiring_bytes_);
-    out.varint(packed.state_bytes);
-    for (const std::uint64_t word : packed.digest.words) out.u64(word);
+    out.varint(cold.weight_.state_bytes);
+    for (const std::uint64_t word : cold.weight_.digest.words) out.u64(word);
     out.varint(state.expiries_.packed_.objects);
     out.varint(state.expiries_.packed_.state_bytes);
     encode_vector(out,
                   state.expiries_.has_packed() ? state.expiries_.hidden_dots_ : version_vector());
+    cold.flat_.tables().encode_to(out);
     return out.take();
-}
-
-// Takes the packed keys out of a state. Its images then have the hot and the flat keys.
-keyspace::cold_pointer checkpoint_codec::take_packed(keyspace& state) {
-    keyspace::cold_pointer out = std::move(state.cold_);
-    if (out->flat_.records().empty()) return out;
-    state.cold_.reset(new cold_keys());
-    state.cold_->flat_ = std::exchange(out->flat_, {});
-    return out;
 }
 
 checkpoint_codec::encoder::encoder(keyspace frozen)
     : totals_(totals_of(frozen)), files_(files_of(frozen)), indexes_(std::move(frozen.indexes_)),
-      hidden_(std::exchange(frozen.expiries_.packed_, {}).keys), cold_(take_packed(frozen)),
-      hot_(std::move(frozen), checkpoint_record_bytes), name_(cold_->written_.begin()),
-      block_(cold_->table_.blocks().begin()), next_hidden_(hidden_.begin()) {}
+      hidden_(std::exchange(frozen.expiries_.packed_, {}).keys), cold_(std::move(frozen.cold_)),
+      hot_(std::move(frozen), checkpoint_record_bytes), flat_(cold_->flat_.records().begin()),
+      name_(cold_->written_.begin()), block_(cold_->table_.blocks().begin()),
+      next_hidden_(hidden_.begin()) {}
 
 bytes checkpoint_codec::encoder::next() {
     WEFT_CHECK(!is_done_);
@@ -98,6 +89,14 @@ bytes checkpoint_codec::encoder::next() {
     if (!hot_.done()) {
         begin(checkpoint_record::hot_keys);
         out.raw(hot_.next());
+    } else if (flat_ != cold_->flat_.records().end()) {
+        begin(checkpoint_record::flat_keys);
+        for (; flat_ != cold_->flat_.records().end() && out.size() < checkpoint_record_bytes;
+             ++flat_) {
+            out.text(flat_->key.name());
+            out.u32(static_cast<std::uint32_t>(flat_->value.state_bytes()));
+            out.text(as_text(flat_->value.content()));
+        }
     } else if (name_ != cold_->written_.end()) {
         begin(checkpoint_record::written_names);
         for (; name_ != cold_->written_.end() && out.size() < checkpoint_record_bytes; ++name_)
@@ -110,7 +109,7 @@ bytes checkpoint_codec::encoder::next() {
             out.text(next_hidden_->key.key.name());
         }
     } else if (block_ != decltype(block_)()) {
-        begin(checkpoint_record::counted_blocks);
+        begin(checkpoint_record::blocks);
         write_blocks(out);
     } else if (added_ != ranked_keys::const_iterator()) {
         begin(checkpoint_record::added_entries);
@@ -188,11 +187,9 @@ result<void> checkpoint_codec::decoder::add(byte_view record) {
                 (void)cold_.written_.find_or_insert(child_ref{as_text(in.raw(in.varint())), {}},
                                                     [] { return cold_keys::usage(); });
             break;
+        case checkpoint_record::flat_keys: read_flat_keys(in, cold_.flat_); break;
         case checkpoint_record::blocks:
-            while (!in.at_end()) read_block(in, false);
-            break;
-        case checkpoint_record::counted_blocks:
-            while (!in.at_end()) read_block(in, true);
+            while (!in.at_end()) read_block(in);
             break;
         case checkpoint_record::hidden_keys:
             while (!in.at_end()) {
@@ -216,13 +213,31 @@ result<void> checkpoint_codec::decoder::add(byte_view record) {
 }
 
 bool checkpoint_codec::decoder::has_hot_keys(byte_view record) {
-    return byte_reader(record).u8() == static_cast<std::uint8_t>(checkpoint_record::hot_keys);
+    const checkpoint_record kind{byte_reader(record).u8()};
+    return kind == checkpoint_record::hot_keys || kind == checkpoint_record::flat_keys;
 }
 
 result<void> checkpoint_codec::decoder::add_late(byte_view record, const part_function& load) {
     WEFT_CHECK(done() && has_hot_keys(record));
-    state_.cold_->work_ += UINT32_MAX; // so that the next start has them packed
-    return read_image_chunk(record.subspan(1), load);
+    cold_keys& cold = *state_.cold_;
+    cold.work_ += UINT32_MAX; // so that the next start has them packed
+    byte_reader in(record);
+    if (checkpoint_record{in.u8()} == checkpoint_record::hot_keys)
+        return read_image_chunk(record.subspan(1), load);
+    read_flat_keys(in, cold.flat_);
+    if (!in.good()) return fail(errc::log_damaged, in.problem());
+    cold.evict(state_, cold.cache_->budget_bytes() / 2, state_.memory_bytes(),
+               eviction_time_ms({}));
+    return {};
+}
+
+void checkpoint_codec::decoder::read_flat_keys(byte_reader& in, flat_keys& into) {
+    while (!in.at_end()) {
+        const std::string_view key = as_text(in.raw(in.varint()));
+        const std::uint32_t state_bytes = in.u32();
+        const byte_view content = in.raw(in.varint());
+        if (in.good()) into.add(key, flat_record(content, state_bytes));
+    }
 }
 
 keyspace checkpoint_codec::decoder::take() {
@@ -230,7 +245,7 @@ keyspace checkpoint_codec::decoder::take() {
     return std::move(state_);
 }
 
-void checkpoint_codec::decoder::read_block(byte_reader& in, bool is_counted) {
+void checkpoint_codec::decoder::read_block(byte_reader& in) {
     const std::string_view key = as_text(in.raw(in.varint()));
     const std::uint64_t file = in.varint();
     key_block one;
@@ -242,10 +257,10 @@ void checkpoint_codec::decoder::read_block(byte_reader& in, bool is_counted) {
     one.has_one_key = flags % 2 == 1;
     one.marks = static_cast<std::uint8_t>(flags / 2);
     if (const std::int64_t due_ms = in.zigzag()) one.due_ms = due_ms;
-    const std::uint64_t counted = is_counted ? in.varint() : 0;
+    const std::uint64_t counted = in.varint();
     one.keys = static_cast<std::uint32_t>(counted / 2);
     one.has_only_records = counted % 2 == 1;
-    if (counted / 2 > one.raw_bytes || counted == 1 || key <= last_key_ ||
+    if (counted / 2 > one.raw_bytes || counted < 2 || key <= last_key_ ||
         file >= last_blocks_.size() || one.stored.size == 0 || (index_ && !index_table_))
         in.reject("an impossible block");
     if (!in.good()) return;
@@ -274,10 +289,6 @@ void checkpoint_codec::decoder::read_index(byte_reader& in) {
     index.entries_.table_ = index_table_ =
         in.u8() != 0 ? std::make_shared<block_table>(cold_.table_.block_bytes(), nullptr) : nullptr;
     last_key_.clear();
-    if (in.at_end()) { // 0.5.0 does not count the kinds, so its index is built again
-        keeps_index_ = false;
-        return;
-    }
     for (std::size_t& of_kind : index.entries_by_kind_) of_kind = in.varint();
 }
 
@@ -296,11 +307,9 @@ void checkpoint_codec::decoder::read_totals(byte_reader& in) {
     cold_.expiring_bytes_ = in.varint();
     cold_.weight_.state_bytes = in.varint();
     for (std::uint64_t& word : cold_.weight_.digest.words) word = in.u64();
-    if (!in.at_end()) { // 0.5.0 packs no hidden keys
-        expiry_index& moments = state_.expiries_;
-        moments.packed_ = {std::move(hidden_), in.varint(), in.varint()};
-        moments.hidden_dots_.join(decode_vector(in));
-    }
+    state_.expiries_.packed_ = {std::move(hidden_), in.varint(), in.varint()};
+    state_.expiries_.hidden_dots_.join(decode_vector(in));
+    cold_.flat_.tables() = flat_tables::decode_from(in);
     state_.weight_.add(cold_.weight_);
     state_.expiries_.count_cold(cold_.expiring_, cold_.table_.next_ms());
     end_index();

@@ -4,9 +4,8 @@
 
 namespace weft {
 
-// A paged keyspace as a series of records: its hot keys, the names that hide packed forms, the table, the
-// indexes with their tables, and the sums of the cold keys. Flat keys are saved as hot ones. No block is read
-// or written.
+// A paged keyspace as a series of records: its hot and flat keys, the names that hide packed forms, the
+// table, the indexes with their tables, and the sums and shapes of the cold keys. No block is read or written.
 class checkpoint_codec {
 public:
     using file_list = std::vector<std::shared_ptr<const block_source>>;
@@ -36,6 +35,7 @@ public:
         expiry_index::due_keys hidden_;
         keyspace::cold_pointer cold_;
         image_chunks hot_;
+        flat_keys::record_map::const_iterator flat_;
         decltype(cold_keys::written_)::const_iterator name_;
         block_table::block_map::const_iterator block_;
         expiry_index::due_keys::const_iterator next_hidden_;
@@ -52,10 +52,13 @@ public:
         // After an error, the decoder must not be used.
         [[nodiscard]] result<void> add(byte_view record);
         [[nodiscard]] bool done() const { return state_.is_paged(); }
-        // Records of hot keys may be left out, from any one on. Once the decoder is done, `add_late` takes
-        // them through a part_loader of `state`, which can then pack keys.
-        using part_function = std::function<result<void>(image_part&&)>;
+        // Records of hot and flat keys may be left out, from any one on. Once the decoder is done, `add_late`
+        // takes them, and packs what is beyond the budget.
+        using part_function = std::function<result<void>(image_part&&)>; // a part_loader of `state`
         [[nodiscard]] static bool has_hot_keys(byte_view record);
+        [[nodiscard]] std::uint64_t hot_bytes() const {
+            return state_.state_bytes() + cold_.flat_.memory_bytes();
+        }
         [[nodiscard]] keyspace& state() { return state_; }
         [[nodiscard]] result<void> add_late(byte_view record, const part_function& load);
         [[nodiscard]] keyspace take();
@@ -63,7 +66,8 @@ public:
         [[nodiscard]] const std::vector<block_place>& last_blocks() const { return last_blocks_; }
 
     private:
-        void read_block(byte_reader& in, bool is_counted);
+        static void read_flat_keys(byte_reader& in, flat_keys& into);
+        void read_block(byte_reader& in);
         void end_index();
         void read_index(byte_reader& in);
         void read_entry(byte_reader& in, bool is_added);
@@ -82,9 +86,8 @@ public:
     };
 
 private:
-    [[nodiscard]] static keyspace::cold_pointer take_packed(keyspace& state);
     [[nodiscard]] static bytes totals_of(keyspace& state);
-    [[nodiscard]] static std::array<bool*, 4> flags_of(keyspace& state);
+    [[nodiscard]] static std::array<bool*, 5> flags_of(keyspace& state);
 };
 
 } // namespace weft

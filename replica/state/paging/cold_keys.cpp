@@ -1,6 +1,7 @@
 // How keys move between the tree, the flat records and the blocks.
 #include "replica/state/paging/cold_keys.hpp"
 
+#include "replica/state/flat/limits.hpp"
 #include "replica/state/moved_documents.hpp"
 #include "replica/state/paging/residence.hpp"
 #include "replica/state/shown_objects.hpp"
@@ -38,6 +39,15 @@ bool is_record(key_window entries) {
     ++entries.at;
     if (entries.at != entries.end && entries.at->key.type().kind == type_kind::expiry) ++entries.at;
     return entries.at == entries.end;
+}
+
+bool has_plain_kinds(const map_store& map) {
+    return map.children().size() <= 2 * limits::flat_fields_max &&
+           std::ranges::all_of(map.children(), [](const child_entry& one) {
+               const auto* below = std::get_if<map_store>(&one.value.data());
+               return is_plain_kind(one.key.type().kind) &&
+                      (below == nullptr || has_plain_kinds(*below));
+           });
 }
 
 std::uint64_t unpacked_bytes_of(const field_index& index) {
@@ -80,7 +90,26 @@ void cold_keys::begin_packing(std::shared_ptr<key_cache> cache) {
 
 std::uint64_t cold_keys::hot_bytes(const keyspace& of) const {
     return of.state_bytes() - weight_.state_bytes + (written_.size() * written_key_bytes) +
-           flat_weight_.state_bytes;
+           flat_bytes();
+}
+
+cold_keys& cold_keys::of_state(keyspace& state) {
+    if (!state.cold_) state.cold_.reset(new cold_keys());
+    return *state.cold_;
+}
+
+// A flat record takes about an eighth of its tree.
+std::uint64_t cold_keys::shape_bytes_max() const {
+    return limits::flat_shapes_free_bytes + (weight_.state_bytes / 64);
+}
+
+std::optional<bytes> cold_keys::encode_counted(const map_store& fields,
+                                               const expiry_store& moments) {
+    flat_tables::numbering numbers(flat_.tables());
+    std::optional<bytes> out = encode_flat(fields, moments, numbers);
+    if (!out || !numbers.commit(shape_bytes_max())) return std::nullopt;
+    flat_.tables().add_record(*out);
+    return out;
 }
 
 std::uint64_t cold_keys::evictable_bytes(const keyspace& of) const {
@@ -251,14 +280,17 @@ void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
     const auto packed = in.find(key);
     if (!packed) return;
     thawed_bytes_ += packed->state_bytes;
-    auto take = [&](const keyspace& one) {
-        if (listener_.one != nullptr) listener_.one->on_thaw(key, one);
-        adopt(of, *packed, one);
-    };
-    if (const auto known = cache_->find(*block, key, true)) return take(*known);
+    if (const auto known = cache_->find(*block, key, true).tree)
+        return take_in(of, *packed, *known);
     keyspace one;
     decode(*packed, one);
-    take(one);
+    take_in(of, *packed, one);
+}
+
+void cold_keys::take_in(keyspace& of, const packed_key& packed, const keyspace& decoded) {
+    if (listener_.one != nullptr) listener_.one->on_thaw(packed.key, decoded);
+    adopt(of, packed, decoded);
+    if (packed.is_flat()) flat_.tables().drop_record(packed.parts);
 }
 
 bool cold_keys::thaw_flat(keyspace& of, std::string_view key) {
@@ -271,8 +303,9 @@ bool cold_keys::thaw_flat(keyspace& of, std::string_view key) {
     const std::string name(key); // `key` may lie in the entry that goes
     const packed_key counted{.key = name, .state_bytes = flat->state_bytes};
     thawed_bytes_ += counted.state_bytes;
+    flat_.tables().drop_record(flat->parts);
     flat_.erase(name); // first, because `adopt` thaws the key again
-    flat_weight_.subtract(adopt(of, counted, one));
+    adopt(of, counted, one);
     return true;
 }
 
@@ -290,8 +323,8 @@ bool cold_keys::flatten(keyspace& of, const std::string& key) {
     }
     const object_weight weight = take_out(of, key, weigh_entry(*entries.at)).first;
     unpin(key); // that is of an older form
-    flat_.add(key, *content, weight.state_bytes);
-    flat_weight_.add(weight);
+    flat_.tables().add_record(*content);
+    flat_.add(key, flat_record(*content, weight.state_bytes));
     ++of.cold_objects_;
     if (table_.block_of(key) == nullptr) written_.erase(child_ref{key, {}}); // no stale form
     return true;
@@ -312,14 +345,14 @@ void cold_keys::flatten(keyspace& of) {
 }
 
 block_reader cold_keys::read_for_thaw(const key_block& block, std::string_view key) try {
-    return block_reader(block);
+    return block_reader(block, &flat_.tables());
 } catch (...) {
     written_.erase(child_ref{key, {}}); // or it would count as removed
     throw;
 }
 
 // The indexes stay as they are, because they have cold keys, too.
-object_weight cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& decoded) {
+void cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& decoded) {
     const state_digest digest = of.digest();
     if (packed.is_hidden())
         of.expiries_.remove_packed({packed.moment_ms, child_key({packed.key, {}})},
@@ -335,10 +368,9 @@ object_weight cold_keys::adopt(keyspace& of, const packed_key& packed, const key
     of.weight_.subtract(moved);
     weight_.subtract(moved);
     of.cold_objects_ -= decoded.objects();
-    if (packed.due_ms() == never_ms) return moved;
+    if (packed.due_ms() == never_ms) return;
     expiring_bytes_ -= packed.state_bytes;
     of.expiries_.count_cold(--expiring_, table_.next_ms());
-    return moved;
 }
 
 void cold_keys::thaw_due(keyspace& of, std::int64_t now_ms) {
@@ -406,7 +438,7 @@ void cold_keys::evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_
 std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_t now_ms,
                                batch& into) {
     const usage* known = std::as_const(written_).find(child_ref{key, {}});
-    if (flat_.find(key) && (known == nullptr || !known->is_recent)) thaw(of, key, false);
+    if (flat_.find(key) && (known == nullptr || !known->is_recent)) return pack_flat(key, into);
     usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
     const bool is_recent = std::exchange(used.is_recent, false);
     if (is_recent) used.stays_until_ms = now_ms + large_key_stays_ms;
@@ -462,7 +494,17 @@ void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& 
     into.scratch.clear();
     into.field_sizes.clear();
     const key_window entries = entries_of(of.root_, key);
-    image_chunks::pack(of, entries, into.scratch, is_record(entries) ? &into.field_sizes : nullptr);
+    const bool has_record = is_record(entries);
+    const std::optional<bytes> flat = has_record && marks == 0
+                                          ? encode_counted(entries.at->value.as<map_store>(),
+                                                           of.expiries_.moments_of(of.root_, key))
+                                          : std::nullopt;
+    if (flat) {
+        marks = mark_flat;
+        into.scratch.raw(*flat);
+    } else {
+        image_chunks::pack(of, entries, into.scratch, has_record ? &into.field_sizes : nullptr);
+    }
     const std::int64_t moment_ms = of.moment_of(key);
 
     const bool is_hidden = (marks & mark_hidden) != 0;
@@ -491,20 +533,42 @@ void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& 
                          marks});
 }
 
+// Its bytes move as they are. Gives the work.
+std::uint64_t cold_keys::pack_flat(const std::string& key, batch& into) {
+    const packed_key flat = *flat_.find(key);
+    const auto& kept = into.contents.emplace_back(key, bytes(flat.parts.begin(), flat.parts.end()));
+    into.keys.push_back({.key = kept.first,
+                         .parts = kept.second,
+                         .state_bytes = flat.state_bytes,
+                         .marks = mark_flat});
+    const std::uint64_t before = flat_.memory_bytes();
+    flat_.erase(key);
+    written_.erase(child_ref{key, {}});
+    return 2 * (before - flat_.memory_bytes());
+}
+
 void cold_keys::flush(keyspace& of, batch& packed) {
     list_counted(of, packed.keys);
     packed.keys.clear();
     packed.contents.clear();
 }
 
-bool cold_keys::is_unknown(const keyspace& of, std::string_view key) const {
+bool cold_keys::is_in_memory(const keyspace& of, std::string_view key) const {
     const key_window hot = entries_of(of.root_, key);
-    return hot.at == hot.end && !is_written(key) && !flat_.find(key) &&
-           table_.block_of(key) == nullptr;
+    return hot.at != hot.end || is_written(key) || flat_.find(key);
+}
+
+bool cold_keys::is_unknown(const keyspace& of, std::string_view key) const {
+    return !is_in_memory(of, key) && table_.block_of(key) == nullptr;
+}
+
+bool cold_keys::is_absent(const keyspace& of, std::string_view key) const {
+    return !is_in_memory(of, key) && (!packs_keys() || !is_packed(key));
 }
 
 std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_store& objects,
-                                                    const expiry_store& moments, packed_key given) {
+                                                    const expiry_store& moments, packed_key given,
+                                                    bool packs, bytes& flat) {
     given.moment_ms = moments.moment_ms();
     // The index of expiries takes note of the first moment and of the first carried one. It also watches keys
     // that are hidden, or whose moments follow their objects.
@@ -513,12 +577,19 @@ std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_stor
                              (moments.has_carried() && !of.expiries_.had_carried()) ||
                              given.moment_ms <= of.expiries_.hidden_upto_ms()))
         return std::nullopt;
+    if (!packs && !has_plain_kinds(objects)) return std::nullopt;
     const key_window entries{nullptr, objects.children().begin()};
     const residence found = residence_of(of, given.key, entries);
     if (found.stays || objects.children().empty()) return std::nullopt;
     object_weight weight = of.expiries_.weigh_moments(given.key, entries.at->key.type(), moments);
     for (const child_entry& one : objects.children()) weight.add(weigh_entry(one));
     if (weight.state_bytes >= large_key_bytes) return std::nullopt;
+    const bool has_record = is_record(entries);
+    std::optional<bytes> content =
+        has_record && found.marks == 0
+            ? of_state(of).encode_counted(entries.at->value.as<map_store>(), moments)
+            : std::nullopt;
+    if (!content && !packs) return std::nullopt;
 
     for (const child_entry& one : objects.children()) of.note_types(one.value);
     of.root_.add_kinds(objects.kinds());
@@ -533,8 +604,9 @@ std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_stor
         cold.expiring_bytes_ += weight.state_bytes;
     }
     given.state_bytes = weight.state_bytes;
-    given.marks = found.marks;
-    if (!is_record(entries)) given.field_sizes = {};
+    given.marks = content ? mark_flat : found.marks;
+    if (!has_record || content) given.field_sizes = {};
+    if (content) given.parts = flat = std::move(*content);
     return given;
 }
 
@@ -562,17 +634,26 @@ void cold_keys::check_invariants(const keyspace& of) const {
     const keyspace all = keyspace(of).whole(); // that checks the sums
     all.check_invariants();
     std::string last;
-    object_weight flat;
+    flat_.tables().check_invariants([this](const auto& count) {
+        for_each({}, {}, [&](const packed_key& one) {
+            if (one.is_flat()) count(one.parts);
+            return true;
+        });
+    });
     for_each({}, {}, [&](const packed_key& one) {
         WEFT_CHECK(std::exchange(last, one.key) < one.key);
-        for (key_window left = entries_of(all.root_, one.key); one.is_flat() && left.at != left.end;
-             ++left.at)
-            flat.digest.add(weigh_entry(*left.at).digest);
-        flat.state_bytes += one.is_flat() ? one.state_bytes : 0;
+        if (one.is_flat()) {
+            byte_writer direct;
+            byte_writer of_tree;
+            write_flat_parts(direct, one.key, one.parts, flat_.tables());
+            image_chunks::pack(all, entries_of(all.root_, one.key), of_tree, nullptr);
+            WEFT_CHECK(std::ranges::equal(direct.view(), of_tree.view()));
+        }
         const key_window hot = entries_of(of.root_, one.key);
         const residence found = residence_of(all, one.key, entries_of(all.root_, one.key));
         WEFT_CHECK(hot.at == hot.end && !found.stays &&
-                   (found.marks | mark_hidden) == (one.marks | mark_hidden));
+                   (found.marks | mark_hidden | mark_flat) ==
+                       (one.marks | mark_hidden | mark_flat));
         WEFT_CHECK(one.moment_ms == all.moment_of(one.key) &&
                    one.due_ms() >= of.expiries_.next_ms());
         // A start has hidden no hot key yet.
@@ -588,7 +669,6 @@ void cold_keys::check_invariants(const keyspace& of) const {
         }
         return true;
     });
-    WEFT_CHECK(flat == flat_weight_);
 }
 
 } // namespace weft

@@ -12,20 +12,21 @@
 // why.
 //
 // The tree of a keyspace has the *hot* keys. All others are *cold*. A cold key is *flat*, which is one
-// string of bytes in memory (flat/flat_record.hpp), or it lies *packed* in the blocks of a table. Only a
-// state with a budget has blocks.
+// string of bytes in memory (flat/flat_record.hpp), or it lies *packed* in the blocks of a table. A block has
+// a key as a flat record if it can, and else as the parts of an image. Only a state with a budget has blocks.
 //
 //   write    first *thaws* its key, which moves the whole key to the tree. Its packed form is then stale.
-//            Only a plain overwrite leaves a flat key flat
+//            Only a plain overwrite of a flat record makes another flat record, in memory
 //   build    makes a new key flat at once, if one change writes it whole: flat/flat_builder.hpp
 //   read     of a cold key decodes it into a keyspace of its own. That is *pinned* for the reader, and cached
-//            if the key is packed. A map_view reads a flat key in place
+//            if the key is packed. A map_view reads a flat record in place, or a pinned copy of a packed one
 //   walk     takes *windows*: stretches of the tree, or a few decoded keys
 //   scan     takes windows, too, but leaves records packed until a field is read: scan_cursor.hpp
 //   evict    a hand sweeps over the hot and flat keys, and packs those that were not written since its last
 //            pass
+//   unpack   brings all keys of a state back to memory, which then has no blocks
 //   job      builds a state of its own by the same writes, and evicts from it: job_pager.hpp
-//   load     of an image beyond the budget keeps the bytes of most keys as they come: part_loader.cpp
+//   load     of an image makes flat records, and beyond the budget packs keys as they come: part_loader.cpp
 //
 // What must stay true:
 //
@@ -41,6 +42,8 @@ namespace weft {
 struct record_run {
     std::optional<block_reader> block = {}; // has their bytes, unless they are flat
     std::vector<packed_key> records = {};
+    std::optional<flat_record> cached = {}; // or this has them,
+    bytes cached_key = {};                  // and this their key
 };
 
 // Either part may be empty, also before the last window.
@@ -67,6 +70,9 @@ public:
     }
     // As in keyspace.
     [[nodiscard]] const keyspace& holder_of(const keyspace& of, std::string_view key) const;
+    // The flat record of a packed key, pinned as by `holder_of`. Null for all other keys.
+    [[nodiscard]] const flat_record* pin_packed_flat(const keyspace& of,
+                                                     std::string_view key) const;
     // For the status: a reader has found its key in memory.
     void count_hit() const {
         if (cache_) cache_->count_read(true);
@@ -125,21 +131,30 @@ public:
     void evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
                std::int64_t now_ms);
     [[nodiscard]] bool purge(keyspace& of, block_purge& progress); // as keyspace::purge_blocks
+    // cold_unpacking.cpp: as keyspace::unpack.
+    [[nodiscard]] bool unpack(keyspace& of, std::uint64_t work_bytes);
     // Whether the key is surely neither hot nor cold. It reads no block.
     [[nodiscard]] bool is_unknown(const keyspace& of, std::string_view key) const;
+    // The same, but it is exact, and may read a block.
+    [[nodiscard]] bool is_absent(const keyspace& of, std::string_view key) const;
     // Makes an unknown key cold without a way through the tree. `objects` and `moments` are what its parts
-    // hold. Gives the complete packed key, which `list_counted` has to get before anything reads or writes
-    // that key. Gives nothing, and changes nothing, if the key has to be hot first.
-    [[nodiscard]] static std::optional<packed_key> count_unlisted(keyspace& of,
-                                                                  const map_store& objects,
-                                                                  const expiry_store& moments,
-                                                                  packed_key given);
+    // hold. Gives the complete cold key, whose bytes may lie in `flat`. One of the next two functions has to
+    // get it before anything reads or writes that key. Gives nothing, and changes nothing, if the key has to
+    // be hot first. Unless it `packs`, it takes only plain flat records.
+    [[nodiscard]] static std::optional<packed_key>
+    count_unlisted(keyspace& of, const map_store& objects, const expiry_store& moments,
+                   packed_key given, bool packs, bytes& flat);
+    void add_counted(const packed_key& flat) {
+        flat_.add(flat.key, flat_record(flat.parts, flat.state_bytes));
+    }
     static void list_counted(keyspace& of, std::span<const packed_key> keys);
+    // The cold part of that keyspace, which gets one if need be.
+    [[nodiscard]] static cold_keys& of_state(keyspace& state);
     void set_sink(std::shared_ptr<block_sink> sink) { table_.set_sink(std::move(sink)); }
     void set_listener(sibling_listener* listener) { listener_.one = listener; }
     [[nodiscard]] const unpackable_memory& staying() const { return sweep_.staying.all(); }
     // Of the hot and flat keys, and of what the indexes have in memory. Here and below a flat key counts as
-    // a tree, because a write can thaw it, and a start loads it as one.
+    // a tree while nothing can be packed, because writes can thaw all of them.
     [[nodiscard]] std::uint64_t evictable_bytes(const keyspace& of) const;
     // Without the tables of the flat keys, which may be larger than the keys were as trees.
     [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
@@ -147,7 +162,7 @@ public:
     }
     // How much of that is not allocated, because keys are flat.
     [[nodiscard]] std::uint64_t spared_bytes() const {
-        return flat_weight_.state_bytes - std::min(flat_weight_.state_bytes, flat_.memory_bytes());
+        return flat_bytes() - std::min(flat_bytes(), flat_.memory_bytes());
     }
     // Of the large keys that wait for the end of their time.
     [[nodiscard]] std::uint64_t large_bytes() const { return sweep_.large_bytes; }
@@ -157,6 +172,8 @@ public:
     [[nodiscard]] const block_table& table() const { return table_; }
     [[nodiscard]] const flat_keys& flat() const { return flat_; }
     [[nodiscard]] flat_tables& tables_to_grow() { return flat_.tables(); }
+    // Beyond this the tables take no new shape.
+    [[nodiscard]] std::uint64_t shape_bytes_max() const;
     // Grows with what a checkpoint would save: each unit is about a microsecond of a replay.
     [[nodiscard]] std::uint64_t work() const { return work_; }
     // The sizes of all keys that were ever thawed.
@@ -195,6 +212,7 @@ private:
 
         mutable std::mutex mutex;
         std::map<std::string, std::shared_ptr<const keyspace>, std::less<>> keys;
+        std::map<std::string, flat_record, std::less<>> records;
         std::set<std::string, std::less<>> names;
         std::shared_ptr<const keyspace> whole;
         bool is_whole_stale = false;
@@ -213,6 +231,11 @@ private:
     static void decode(const packed_key& packed, keyspace& into);
     // Writes look their keys up, too, and are no reads for the status.
     [[nodiscard]] std::shared_ptr<const keyspace> decoded(std::string_view key, bool counts) const;
+    // The block that may have the key as a flat record, or null.
+    [[nodiscard]] const key_block* block_of_flat(std::string_view key) const;
+    // That record, from the cache or the block. `counts`: for the status.
+    [[nodiscard]] std::optional<flat_record> read_flat(const key_block& block, std::string_view key,
+                                                       bool counts) const;
     // This thread's innermost scope of that keyspace, or null.
     [[nodiscard]] static read_scope* scope_of(const keyspace& of);
     [[nodiscard]] bool is_written(std::string_view key) const {
@@ -226,9 +249,13 @@ private:
                                                    std::string_view end) const;
     [[nodiscard]] scan_window scan_block(std::string_view first, std::string_view end) const;
     [[nodiscard]] scan_window scan_flat(std::string_view first, std::string_view end) const;
+    [[nodiscard]] bool is_in_memory(const keyspace& of, std::string_view key) const;
     // Whether the key is packed, and has all these marks.
     [[nodiscard]] bool has_marks(std::string_view key, std::uint8_t marks) const;
     [[nodiscard]] std::uint64_t hot_bytes(const keyspace& of) const; // with the flat keys
+    [[nodiscard]] std::uint64_t flat_bytes() const {
+        return packs_keys() ? flat_.memory_bytes() : flat_.state_bytes();
+    }
     void set_staying(std::string_view key, usage& used, std::uint64_t size);
     [[nodiscard]] bool has_room_for_large(std::uint64_t slack_bytes) const;
     void count_operations(std::size_t count);
@@ -239,8 +266,10 @@ private:
     void pack_indexes(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes);
     void drop_removed(const keyspace& of);
     [[nodiscard]] block_reader read_for_thaw(const key_block& block, std::string_view key);
-    // Gives the key's weight.
-    object_weight adopt(keyspace& of, const packed_key& packed, const keyspace& decoded);
+    void adopt(keyspace& of, const packed_key& packed, const keyspace& decoded);
+    // The same for a key from a block, of which the listener hears.
+    void take_in(keyspace& of, const packed_key& packed, const keyspace& decoded);
+    [[nodiscard]] std::uint64_t unpack_block(keyspace& of); // gives the work
     // These two give false if the key is not flat, or cannot become so.
     bool thaw_flat(keyspace& of, std::string_view key);
     bool flatten(keyspace& of, const std::string& key);
@@ -252,6 +281,10 @@ private:
                                       batch& into);
     void pack(keyspace& of, const std::string& key, const object_weight& of_objects,
               std::uint8_t marks, batch& into);
+    // The flat form of a key that is about to be cold, counted in the tables. Nothing if it has none.
+    [[nodiscard]] std::optional<bytes> encode_counted(const map_store& fields,
+                                                      const expiry_store& moments);
+    [[nodiscard]] std::uint64_t pack_flat(const std::string& key, batch& into);
     static void flush(keyspace& of, batch& packed);
 
     std::shared_ptr<key_cache> cache_; // null without a budget
@@ -260,9 +293,8 @@ private:
     // With a budget, the keys that were thawed or overwritten, also removed ones. The table has no other key
     // that is hot or flat.
     ordered_map<child_key, usage, child_less> written_;
-    object_weight flat_weight_; // of the flat keys
-    object_weight weight_;      // of all cold keys
-    std::size_t expiring_ = 0;  // how many of them have a moment
+    object_weight weight_;     // of all cold keys
+    std::size_t expiring_ = 0; // how many of them have a moment
     std::uint64_t expiring_bytes_ = 0;
     std::set<std::string> removed_; // a few keys that lost something, and whose stale form is to go
     sweep sweep_;

@@ -32,6 +32,7 @@ struct read_scope::pinned {
     std::string key;
     std::shared_ptr<const keyspace> decoded; // null if the key is not cold
     std::map<std::string, std::shared_ptr<const keyspace>, std::less<>> older;
+    std::map<std::string, flat_record, std::less<>> records; // of packed keys
 };
 
 // Inlined, GCC takes the address for one that outlives the scope: it does not see `leave`.
@@ -75,7 +76,8 @@ void cold_keys::for_each(std::string_view first, const std::function<bool(std::s
     };
     table_.for_each(
         first, [&](std::string_view key) { return !visit_flat_below(key) || !reaches(key); },
-        [&](const packed_key& one) { return goes_on = is_written(one.key) || visit(one); });
+        [&](const packed_key& one) { return goes_on = is_written(one.key) || visit(one); },
+        &flat_.tables());
     (void)visit_flat_below("\xFF"); // no key has this byte
 }
 
@@ -87,23 +89,60 @@ std::string_view cold_keys::end_before_flat(std::string_view first, std::string_
 std::shared_ptr<const keyspace> cold_keys::decoded(std::string_view key, bool counts) const {
     const std::optional<packed_key> flat = flat_.find(key);
     const key_block* block = flat || is_written(key) ? nullptr : table_.block_of(key);
-    auto known = block == nullptr ? nullptr : cache_->find(*block, key, false);
+    cached_key known = block == nullptr ? cached_key() : cache_->find(*block, key, false);
     if (counts && cache_ && !is_reserved(key)) cache_->count_read(block == nullptr || known);
-    if (flat) {
-        auto out = std::make_shared<keyspace>();
-        decode(*flat, *out);
-        return out;
-    }
-    if (block == nullptr || known) return known;
-    block_reader in(*block);
-    const auto packed = in.find(key);
+    if (known.tree || (!flat && block == nullptr)) return known.tree;
+    std::optional<block_reader> in;
+    const std::optional<packed_key> packed = flat ? flat
+                                             : known.flat
+                                                 ? flat_.as_cold(key, *known.flat)
+                                                 : in.emplace(*block, &flat_.tables()).find(key);
     if (!packed) return nullptr;
     auto out = std::make_shared<keyspace>();
     decode(*packed, *out);
+    if (flat) return out;
     if (out->root_.may_hold(type_kind::sorted_set))
         out->orders_.after_change(out->root_, {&key, 1});
-    cache_->add(*block, *packed, out);
+    known.tree = out;
+    if (packed->is_flat() && !known.flat) known.flat.emplace(packed->parts, packed->state_bytes);
+    cache_->add(*block, key, packed->state_bytes, std::move(known));
     return out;
+}
+
+const key_block* cold_keys::block_of_flat(std::string_view key) const {
+    const key_block* out = table_.block_of(key);
+    return out != nullptr && (out->marks & mark_flat) != 0 ? out : nullptr;
+}
+
+std::optional<flat_record> cold_keys::read_flat(const key_block& block, std::string_view key,
+                                                bool counts) const {
+    cached_key out = cache_->find(block, key, false);
+    const bool is_hit = static_cast<bool>(out);
+    if (!is_hit) {
+        block_reader in(block);
+        const auto packed = in.find(key);
+        if (packed && packed->is_flat()) out.flat.emplace(packed->parts, packed->state_bytes);
+        if (out) cache_->add(block, key, 0, out);
+    }
+    if (out.flat && counts) cache_->count_read(is_hit);
+    return std::move(out.flat);
+}
+
+const flat_record* cold_keys::pin_packed_flat(const keyspace& of, std::string_view key) const {
+    if (!packs_keys() || is_written(key)) return nullptr;
+    read_scope* scope = scope_of(of);
+    auto pin_in = [&](auto& pinned) -> const flat_record* {
+        if (const auto known = pinned.find(key); known != pinned.end()) return &known->second;
+        const key_block* block = block_of_flat(key);
+        auto fresh = block == nullptr ? std::nullopt : read_flat(*block, key, scope != nullptr);
+        return fresh ? &pinned.emplace(key, std::move(*fresh)).first->second : nullptr;
+    };
+    if (scope != nullptr) {
+        if (scope->newest_ == nullptr) scope->newest_ = new read_scope::pinned;
+        return pin_in(scope->newest_->records);
+    }
+    const std::lock_guard hold(pins_.mutex);
+    return pin_in(pins_.records);
 }
 
 std::shared_ptr<const record_run> cold_keys::record(std::string_view key) const {
@@ -112,11 +151,17 @@ std::shared_ptr<const record_run> cold_keys::record(std::string_view key) const 
         return std::make_shared<const record_run>(record_run{.records = {*flat}});
     }
     const key_block* block = is_written(key) ? nullptr : table_.block_of(key);
-    if (block == nullptr || block->raw_bytes >= large_key_bytes / 4 ||
-        cache_->find(*block, key, false))
-        return nullptr;
-    record_run out{block_reader(*block)};
-    const auto packed = out.block->find(key);
+    if (block == nullptr || block->raw_bytes >= large_key_bytes / 4) return nullptr;
+    record_run out;
+    if ((block->marks & mark_flat) != 0) out.cached = read_flat(*block, key, true);
+    if (out.cached) {
+        out.cached_key.assign(as_bytes(key).begin(), as_bytes(key).end());
+        out.records = {flat_.as_cold(as_text(out.cached_key), *out.cached)};
+        out.records[0].source = block->stored.source.get();
+        return std::make_shared<const record_run>(std::move(out));
+    }
+    if (cache_->find(*block, key, false)) return nullptr;
+    const auto packed = out.block.emplace(*block).find(key);
     if (!packed || !packed->is_record()) return nullptr;
     cache_->count_read(false);
     out.records = {*packed};
@@ -154,6 +199,7 @@ key_window cold_keys::window(const keyspace& of, std::string_view first, std::st
     key_window out{nullptr, tree.lower_bound(child_ref{first, before_all_types})};
     std::shared_ptr<keyspace> some;
     std::uint64_t size = 0;
+    byte_writer of_flat;
     auto ends_before = [&](std::string_view key) {
         const bool is_behind = size >= window_bytes || key >= end ||
                                (out.at != tree.end() && out.at->key.name() < key);
@@ -165,7 +211,11 @@ key_window cold_keys::window(const keyspace& of, std::string_view first, std::st
             out.next = one.key;
             return false;
         }
-        if (!some && !one.is_flat() && takes && takes(one.parts)) return true;
+        if (!some && takes) {
+            of_flat.clear();
+            if (one.is_flat()) write_flat_parts(of_flat, one.key, one.parts, flat_.tables());
+            if (takes(one.is_flat() ? of_flat.view() : one.parts)) return true;
+        }
         if (!some) some = std::make_shared<keyspace>();
         decode(one, *some);
         size += one.state_bytes;
@@ -188,8 +238,8 @@ scan_window cold_keys::scan_block(std::string_view first, std::string_view end) 
     if (block == table_.blocks().end() ||
         (block->value.has_one_key ? block->key.name() : first) >= end)
         return {};
-    record_run run{block_reader(block->value)};
-    run.records.reserve(usual_run_records);
+    record_run run{block_reader(block->value, &flat_.tables())};
+    run.records.reserve(block->value.keys);
     auto written = written_.lower_bound(child_ref{first, {}}); // cheaper than a lookup of each key
     std::optional<packed_key> one;
     while ((one = run.block->next()) && one->key < end) {
@@ -213,8 +263,8 @@ scan_window cold_keys::scan_flat(std::string_view first, std::string_view end) c
     record_run run;
     run.records.reserve(usual_run_records);
     auto take = [&](const packed_key& one) {
-        if (one.is_flat()) run.records.push_back(one);
-        return one.is_flat() && run.records.size() < usual_run_records;
+        if (!one.lies_in_block()) run.records.push_back(one);
+        return !one.lies_in_block() && run.records.size() < usual_run_records;
     };
     if (table_.blocks().empty()) {
         auto at = flat_.from(first);
@@ -383,18 +433,21 @@ std::string_view cold_keys::keep_name(std::string_view key) const {
 
 bool cold_keys::has_pins() const {
     const std::lock_guard hold(pins_.mutex);
-    return !pins_.keys.empty();
+    return !pins_.keys.empty() || !pins_.records.empty();
 }
 
 // Only the writer calls it.
 void cold_keys::unpin(std::string_view key) {
     if (const auto pinned = pins_.keys.find(key); pinned != pins_.keys.end())
         pins_.keys.erase(pinned);
+    if (const auto pinned = pins_.records.find(key); pinned != pins_.records.end())
+        pins_.records.erase(pinned);
 }
 
 void cold_keys::unpin() {
     const std::lock_guard hold(pins_.mutex);
     pins_.keys.clear();
+    pins_.records.clear();
     if (pins_.is_whole_stale) pins_.whole.reset();
 }
 

@@ -14,22 +14,24 @@ std::uint64_t memory_of_flat_key(std::string_view key, const flat_record& record
 
 } // namespace
 
-void flat_keys::add(std::string_view key, byte_view content, std::uint64_t state_bytes) {
-    const flat_record& added = records_.find_or_insert(
-        child_ref{key, {}}, [&] { return flat_record(content, state_bytes); });
-    memory_bytes_ += memory_of_flat_key(key, added);
+void flat_keys::add(std::string_view key, flat_record fresh) {
+    memory_bytes_ += memory_of_flat_key(key, fresh);
+    state_bytes_ += fresh.state_bytes();
+    (void)records_.find_or_insert(child_ref{key, {}}, [&] { return std::move(fresh); });
 }
 
 [[gnu::flatten]] void flat_keys::replace(std::string_view key, flat_record fresh) {
     flat_record& there = *records_.find(child_ref{key, {}});
     memory_bytes_ += memory_of_flat_key(key, fresh) - memory_of_flat_key(key, there);
+    state_bytes_ += fresh.state_bytes() - there.state_bytes();
     there = std::move(fresh);
 }
 
 void flat_keys::erase(std::string_view key) {
-    memory_bytes_ -= memory_of_flat_key(key, *std::as_const(records_).find(child_ref{key, {}}));
+    const flat_record& old = *std::as_const(records_).find(child_ref{key, {}});
+    memory_bytes_ -= memory_of_flat_key(key, old);
+    state_bytes_ -= old.state_bytes();
     records_.erase(child_ref{key, {}});
-    if (records_.empty()) tables_ = {};
 }
 
 bool flat_keys::release(std::size_t& left) {
@@ -37,9 +39,9 @@ bool flat_keys::release(std::size_t& left) {
 }
 
 void flat_keys::check_invariants() const {
-    std::uint64_t memory = 0;
-    for (const auto& one : records_) memory += memory_of_flat_key(one.key.name(), one.value);
-    WEFT_CHECK(memory == memory_bytes_);
+    flat_keys again;
+    for (const auto& one : records_) again.add(one.key.name(), one.value);
+    WEFT_CHECK(again.memory_bytes_ == memory_bytes_ && again.state_bytes_ == state_bytes_);
 }
 
 } // namespace weft

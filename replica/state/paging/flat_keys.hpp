@@ -13,12 +13,16 @@ public:
     [[nodiscard]] record_map::const_iterator from(std::string_view first) const {
         return records_.lower_bound(child_ref{first, {}});
     }
-    // These two give a key as the readers of blocks take it. It is valid until this object changes.
-    [[nodiscard]] packed_key as_cold(const record_map::entry& one) const {
-        return {.key = one.key.name(),
-                .parts = one.value.content(),
-                .state_bytes = one.value.state_bytes(),
+    // These three give a key as the readers of blocks take it. It is valid until this object changes.
+    [[nodiscard]] packed_key as_cold(std::string_view key, const flat_record& record) const {
+        return {.key = key,
+                .parts = record.content(),
+                .state_bytes = record.state_bytes(),
+                .marks = mark_flat,
                 .tables = &tables_};
+    }
+    [[nodiscard]] packed_key as_cold(const record_map::entry& one) const {
+        return as_cold(one.key.name(), one.value);
     }
     [[nodiscard]] std::optional<packed_key> find(std::string_view key) const {
         const auto* one = records_.find_entry(child_ref{key, {}});
@@ -27,14 +31,16 @@ public:
 
     [[nodiscard]] flat_tables& tables() { return tables_; }
     [[nodiscard]] const flat_tables& tables() const { return tables_; }
-    // `content` must be encoded with these tables. `state_bytes` is what the key took as a tree.
-    void add(std::string_view key, byte_view content, std::uint64_t state_bytes);
-    // For these two the key must be here. The tables go with the last one.
+    // The record must be encoded with these tables, and the caller counts it there.
+    void add(std::string_view key, flat_record fresh);
+    // For these two the key must be here.
     void replace(std::string_view key, flat_record fresh);
     void erase(std::string_view key);
 
     // Without the tables.
     [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
+    // What the keys took as trees.
+    [[nodiscard]] std::uint64_t state_bytes() const { return state_bytes_; }
     bool release(std::size_t& left); // see ordered_map
     void check_invariants() const;
 
@@ -42,6 +48,7 @@ private:
     record_map records_;
     flat_tables tables_;
     std::uint64_t memory_bytes_ = 0;
+    std::uint64_t state_bytes_ = 0;
 };
 
 } // namespace weft

@@ -12,6 +12,7 @@
 namespace weft {
 namespace {
 
+constexpr std::uint64_t block_read_work = 16; // see cold_keys::work
 constexpr type_id creations_type{type_kind::remove_wins_map};
 
 path_hash hash_of_path(std::span<const std::string_view> path, type_id type) {
@@ -63,7 +64,8 @@ public:
 
         old_creations_ = made;
         const object document =
-            packed_key{.key = key, .parts = record.content(), .tables = tables_}.decode_fields({});
+            packed_key{.key = key, .parts = record.content(), .marks = mark_flat, .tables = tables_}
+                .decode_fields({});
         made.add(writer_of(document.as<map_store>(), seen.at), any_seen(seen));
         const path_hash here = hash_of_path(std::array{key, creations_field}, creations_type);
         growth.add(weigh(here, made));
@@ -112,7 +114,7 @@ private:
 
 bool keyspace::may_build(std::string_view key) const {
     if (is_reserved(key)) return false;
-    if (cold_) return cold_->is_unknown(*this, key);
+    if (cold_) return cold_->is_absent(*this, key);
     const auto at = root_.children().lower_bound(child_ref{key, before_all_types});
     return at == root_.children().end() || at->key.name() != key;
 }
@@ -122,12 +124,9 @@ std::vector<built_step> keyspace::build(std::span<const operation> all, const st
     flat_builder record(all, first);
     // The index of expiries takes note of the first mark.
     if (!record.takes_all() || (record.never_expires() && !may_hold_expiries())) return {};
-    if (!cold_) cold_.reset(new cold_keys());
-    flat_tables::numbering numbers(cold_->tables_to_grow());
+    flat_tables::numbering numbers(cold_keys::of_state(*this).tables_to_grow());
     const std::optional<bytes> content = record.encode(numbers);
-    if (!content ||
-        !numbers.commit(limits::flat_shapes_free_bytes + (cold_->flat().memory_bytes() / 8)))
-        return {};
+    if (!content || !numbers.commit(cold_->shape_bytes_max())) return {};
 
     const std::span<const std::string_view> key = all.front().path.first(1);
     object_weight weight = record.weight();
@@ -157,8 +156,9 @@ void cold_keys::add_built(keyspace& of, std::string_view key, byte_view content,
     count_operations(operations);
     end_growth(of);
     unpin(key);
-    flat_.add(key, content, weight.state_bytes);
-    for (object_weight* sum : {&of.weight_, &weight_, &flat_weight_}) sum->add(weight);
+    flat_.tables().add_record(content);
+    flat_.add(key, flat_record(content, weight.state_bytes));
+    for (object_weight* sum : {&of.weight_, &weight_}) sum->add(weight);
     ++of.cold_objects_;
     of.root_.add_kinds(1U << static_cast<unsigned>(type_kind::map));
     for (field_index& one : of.indexes_)
@@ -168,11 +168,13 @@ void cold_keys::add_built(keyspace& of, std::string_view key, byte_view content,
 bool cold_keys::overwrite(keyspace& of, const operation& op, const value& argument,
                           const operation_seen& seen, hlc stamp, undo_log* undo) {
     const std::string_view key = op.path[0];
-    if (flat_.records().empty() || op.what != action::write || op.path.size() == 1 ||
+    if (flat_.tables().shapes() == 0 || op.what != action::write || op.path.size() == 1 ||
         op.moment != 0 || argument.content_bytes() > limits::flat_record_bytes_max ||
         key == sweep_.last_written)
         return false;
     const flat_record* old = flat_.records().find(child_ref{key, {}});
+    const bool is_packed = old == nullptr;
+    if (is_packed) old = pin_packed_flat(of, key);
     if (old == nullptr) return false;
     record_edit edit(*old, flat_.tables());
     if ((op.in_document && !edit.note_writer(key, seen)) ||
@@ -181,17 +183,25 @@ bool cold_keys::overwrite(keyspace& of, const operation& op, const value& argume
 
     count_operations(1);
     end_growth(of);
-    if (packs_keys())
-        written_.find_or_insert(child_ref{key, {}}, [] { return usage(); }).is_recent = true;
-    unpin(key);
+    if (packs_keys()) {
+        usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
+        if (!std::exchange(used.is_recent, true))
+            thawed_bytes_ += old->state_bytes(); // a rollback would
+    }
     for (field_index& one : of.indexes_) {
         if (!same_name(one.field(), op.path[1])) continue;
         one.replace(key, map_view(flat_map(old->content(), flat_.tables())),
                     map_view(flat_map(edit.record.content(), flat_.tables())));
     }
     if (undo != nullptr) edit.add_steps(*undo, op);
-    for (object_weight* sum : {&of.weight_, &weight_, &flat_weight_}) sum->add(edit.growth);
-    flat_.replace(key, std::move(edit.record));
+    for (object_weight* sum : {&of.weight_, &weight_}) sum->add(edit.growth);
+    if (is_packed) {
+        work_ += block_read_work;
+        flat_.add(key, std::move(edit.record));
+    } else {
+        flat_.replace(key, std::move(edit.record));
+    }
+    unpin(key);
     return true;
 }
 

@@ -33,19 +33,18 @@ void key_cache::shard::drop(std::list<entry>::iterator one) {
     list_for(one->size).erase(one);
 }
 
-std::shared_ptr<const keyspace> key_cache::find(const key_block& in, std::string_view key,
-                                                bool takes) {
+cached_key key_cache::find(const key_block& in, std::string_view key, bool takes) {
     const std::uint64_t hash = hash_in_block(in.serial, key);
     shard& part = shards_[hash % shards_.size()];
     const std::lock_guard hold(part.mutex);
     const auto found = part.by_hash.find(hash);
-    if (found == part.by_hash.end()) return nullptr;
+    if (found == part.by_hash.end()) return {};
     const auto one = found->second;
-    if (one->block != in.serial || one->key != key) return nullptr;
+    if (one->block != in.serial || one->key != key) return {};
     one->used_ms = now_ms_;
     std::list<entry>& order = part.list_for(one->size);
     order.splice(order.end(), order, one);
-    std::shared_ptr<const keyspace> out = one->decoded;
+    cached_key out = one->content;
     if (takes) part.drop(one);
     return out;
 }
@@ -69,19 +68,20 @@ void key_cache::make_room_for_large(std::uint64_t size) {
     }
 }
 
-void key_cache::add(const key_block& in, const packed_key& packed,
-                    std::shared_ptr<const keyspace> decoded) {
-    const std::uint64_t hash = hash_in_block(in.serial, packed.key);
-    const std::uint64_t size =
-        packed.state_bytes + packed.key.size() + sizeof(keyspace) + 3 * sizeof(entry);
+void key_cache::add(const key_block& in, std::string_view key, std::uint64_t state_bytes,
+                    cached_key content) {
+    const std::uint64_t hash = hash_in_block(in.serial, key);
+    const std::uint64_t size = (content.tree ? state_bytes + sizeof(keyspace) : 0) +
+                               (content.flat ? content.flat->memory_bytes() : 0) + key.size() +
+                               (3 * sizeof(entry));
     if (size >= large_key_bytes) make_room_for_large(size);
     shard& part = shards_[hash % shards_.size()];
     const std::lock_guard hold(part.mutex);
     if (const auto found = part.by_hash.find(hash); found != part.by_hash.end())
         part.drop(found->second);
     std::list<entry>& order = part.list_for(size);
-    part.by_hash[hash] = order.insert(
-        order.end(), {in.serial, std::string(packed.key), std::move(decoded), size, now_ms_});
+    part.by_hash[hash] =
+        order.insert(order.end(), {in.serial, std::string(key), std::move(content), size, now_ms_});
     part.bytes_for(size) += size;
     const std::size_t kept_min = budget_bytes_ > 0 ? 1 : 0; // also if it is larger than the share
     while (part.small.size() > kept_min && part.small_bytes > budget_bytes_ / 4 / shards_.size())

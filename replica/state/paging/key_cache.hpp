@@ -1,5 +1,6 @@
 #pragma once
 #include "base/env.hpp"
+#include "replica/state/flat/flat_record.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/paging/block_table.hpp"
 #include "replica/state/paging/cache_usage.hpp"
@@ -20,6 +21,14 @@ inline constexpr std::uint64_t large_key_bytes = 256U << 10U;
 inline constexpr std::int64_t large_key_stays_ms = 60'000;
 // About a millisecond of work.
 inline constexpr std::uint64_t evicted_at_once_bytes = 256U << 10U;
+
+// What the cache has of a packed key: a flat record, the key as a tree, both, or nothing.
+struct cached_key {
+    std::optional<flat_record> flat = {};
+    std::shared_ptr<const keyspace> tree = {};
+
+    explicit operator bool() const { return flat || tree; }
+};
 
 // replica_options::cache_bytes, which all areas of a member share. Half is for hot keys, and a quarter for
 // the cold keys that were decoded last. The rest is left for running changes and frozen copies. From any
@@ -54,6 +63,10 @@ public:
         return is_default_ && !state.packs_keys() &&
                10 * state.expiries().size() > 9 * state.stored_objects();
     }
+    // Whether the next start of that state is to be quick.
+    [[nodiscard]] bool wants_checkpoint(const keyspace& state) const {
+        return state.packs_keys() || (state.state_bytes() >= area_bytes_min() && !exempts(state));
+    }
     void count(const cache_usage& before, const cache_usage& after);
     [[nodiscard]] cache_usage usage() const {
         return {hot_bytes_, large_bytes_, small_area_bytes_};
@@ -63,11 +76,11 @@ public:
     [[nodiscard]] std::uint64_t allowed_bytes(std::uint64_t counted_bytes,
                                               std::uint64_t memory_bytes = UINT64_MAX) const;
 
-    // Null if that key of that block is not kept. `takes`: the cache forgets it.
-    [[nodiscard]] std::shared_ptr<const keyspace> find(const key_block& in, std::string_view key,
-                                                       bool takes);
-    void add(const key_block& in, const packed_key& packed,
-             std::shared_ptr<const keyspace> decoded);
+    // `takes`: the cache forgets that key of that block.
+    [[nodiscard]] cached_key find(const key_block& in, std::string_view key, bool takes);
+    // It replaces what was kept of the key. `state_bytes` is its size as a tree.
+    void add(const key_block& in, std::string_view key, std::uint64_t state_bytes,
+             cached_key content);
     // Drops the large keys that were not used lately.
     void tick(std::int64_t now_ms);
     void check_invariants();
@@ -85,7 +98,7 @@ private:
     struct entry {
         std::uint64_t block;
         std::string key;
-        std::shared_ptr<const keyspace> decoded;
+        cached_key content;
         std::uint64_t size;
         std::int64_t used_ms;
     };

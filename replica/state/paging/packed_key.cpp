@@ -51,7 +51,8 @@ bool add_packed_parts(byte_view parts, map_store& into, std::size_t top, expiry_
 
 decoded_record tree_of_flat(const packed_key& flat, const field_filter& wanted) {
     std::optional<decoded_record> out = decode_flat(flat.parts, *flat.tables, wanted);
-    WEFT_CHECK(out.has_value()); // this process has encoded it
+    if (!out && flat.lies_in_block()) flat.source->reject();
+    WEFT_CHECK(out.has_value());
     return std::move(*out);
 }
 

@@ -17,6 +17,7 @@ inline constexpr std::uint8_t mark_siblings = 1; // a register has concurrent wr
 // An mv_register has, which is a conflict without a rule.
 inline constexpr std::uint8_t mark_mv_siblings = 2;
 inline constexpr std::uint8_t mark_hidden = 4; // it is a document that a move has emptied
+inline constexpr std::uint8_t mark_flat = 8;   // its `parts` are a flat record
 
 // All objects and moments of one cold key. It borrows its bytes.
 struct packed_key {
@@ -28,10 +29,10 @@ struct packed_key {
     byte_view field_sizes = {};
     const block_source* source = nullptr; // of a key that was read; it rejects a malformed one
     std::uint8_t marks = 0;
-    const flat_tables* tables = nullptr; // if set, `parts` is a flat record
+    const flat_tables* tables = nullptr; // needed to read the content of a flat record
 
-    // Whether it is a flat record in memory, and lies in no block.
-    [[nodiscard]] bool is_flat() const { return tables != nullptr; }
+    [[nodiscard]] bool is_flat() const { return (marks & mark_flat) != 0; }
+    [[nodiscard]] bool lies_in_block() const { return source != nullptr; }
     // Whether its only object is a map that readers see.
     [[nodiscard]] bool is_record() const { return is_flat() || !field_sizes.empty(); }
     // Whether readers do not see it, as with a document that was moved away.

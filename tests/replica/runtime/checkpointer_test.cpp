@@ -1,4 +1,5 @@
 #include "base/unreadable_block.hpp"
+#include "replica/api/compact.hpp"
 #include "simulator/simulation.hpp"
 #include "tests/replica/place.hpp"
 #include "tests/sanitized.hpp"
@@ -109,6 +110,31 @@ struct paged_member {
     }
 };
 
+// A member whose state fits its budget, and is large enough for a checkpoint.
+struct fitting_member : paged_member {
+    explicit fitting_member(bool is_encrypted = false) : paged_member(is_encrypted) {
+        a.options().cache_bytes = 128U << 10U;
+    }
+    // Records and other keys in turn.
+    void fill(const std::string& text) {
+        for (int number = 10; number < 40; ++number) {
+            const std::string key = "key" + std::to_string(number);
+            a->transact([&](transaction& t) {
+                 t.map(key).put("text", text + key).value();
+                 t.map(key).put("more", std::string(100, 'x')).value();
+                 if (number % 2 == 0) t.map(key).counter("count").increment().value();
+             }).value();
+            wanted[key] = text + key;
+        }
+    }
+    [[nodiscard]] bool has_blocks() const { return a->freeze()->view().objects.packs_keys(); }
+    [[nodiscard]] bool shows(std::string_view text) const {
+        return std::ranges::any_of(files(), [&](const auto& one) {
+            return as_text(one.second).contains(text);
+        });
+    }
+};
+
 // Reads and writes by several calls. Each is right, or fails with io_failed, and so do all after it.
 bool uses_all_keys(paged_member& one) {
     bool has_failed = false;
@@ -173,6 +199,108 @@ BOOST_AUTO_TEST_CASE(each_crash_image_opens_to_the_same_state_without_its_checkp
         one.a.directory().on_change = nullptr;
         BOOST_TEST_MESSAGE(quick << " quick starts, " << slow << " slow ones");
         BOOST_TEST(quick > slow);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_state_that_fits_starts_from_blocks_and_then_leaves_them, fitting_member) {
+    a.start().value();
+    a->add_index("key", "text").value();
+    fill("first");
+    BOOST_TEST(!has_blocks());
+    a.stop().value();
+    const auto blocks = block_files(a.directory());
+    for (const bool is_killed : {false, true}) {
+        BOOST_REQUIRE(!start_is_slow());
+        BOOST_TEST((has_blocks() && read() == wanted && a->status()->indexes.at(0).ready));
+        world.run_ms(12'000);
+        BOOST_TEST((!has_blocks() && read() == wanted));
+        a.check_invariants();
+        BOOST_TEST(block_files(a.directory()) == blocks, "nothing has changed");
+        is_killed ? a.kill(true) : a.stop().value();
+    }
+    a.start().value();
+    world.run_ms(12'000);
+    for (int round = 0; round < 10; ++round) fill("second");
+    world.run_ms(12'000);
+    BOOST_TEST(block_files(a.directory()) != blocks, "a quiet time has come");
+    a.kill(true);
+    BOOST_REQUIRE(!start_is_slow());
+    BOOST_TEST((has_blocks() && read() == wanted));
+}
+
+BOOST_AUTO_TEST_CASE(each_crash_image_of_a_state_that_fits_opens_to_the_same_state) {
+    for (const bool is_encrypted : {false, true}) {
+        fitting_member one(is_encrypted);
+        one.a.start().value();
+        one.a->add_index("key", "text").value();
+        crash_images images{random_generator(1), 2};
+        std::size_t quick = 0;
+        auto compare = [&](std::unique_ptr<sim_directory> image) {
+            if (block_files(*image).empty()) return;
+            if (tests::in_parts && quick > 0 && images.given() % 8 != 0) return;
+            fitting_member with(is_encrypted);
+            fitting_member without(is_encrypted);
+            with.a.replace_directory(std::move(image));
+            without.a.replace_directory(with.copy());
+            for (const auto& name : block_files(without.a.directory()))
+                without.a.directory().erase(name);
+            with.a.start().value();
+            without.a.start().value();
+            quick += with.has_blocks() ? 1 : 0;
+            BOOST_REQUIRE((with.read() == without.read() && with.a.digest() == without.a.digest()));
+            with.world.run_ms(2'000);
+            BOOST_REQUIRE((!with.has_blocks() && with.read() == without.read()));
+            with.a.check_invariants();
+        };
+        auto watch_quiet_time = [&] {
+            one.a.directory().on_change = [&] { images.each(one.a.directory(), 0, compare); };
+            one.world.run_ms(12'000);
+            one.a.directory().on_change = nullptr;
+        };
+        one.fill("first");
+        watch_quiet_time();
+        for (int round = 0; round < 10; ++round) one.fill("second");
+        watch_quiet_time();
+        BOOST_TEST(quick > 0U);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_state_that_fits_gets_no_blocks_on_a_nearly_full_disk, fitting_member) {
+    a.start().value();
+    fill("first");
+    world.run_ms(1'000);
+    a.directory().overwrite("other", bytes(9'000'000));
+    a.directory().limit_to(10'000'000);
+    world.run_ms(12'000);
+    a.stop().value();
+    BOOST_TEST((block_files(a.directory()).empty() && a.count("blocks.not_written") == 0U));
+    a.start().value();
+    BOOST_TEST((!has_blocks() && read() == wanted));
+}
+
+BOOST_AUTO_TEST_CASE(a_compaction_leaves_no_deleted_name_or_value_in_a_checkpoint) {
+    for (const std::uint64_t cache_bytes : {0U, 128U << 10U}) {
+        fitting_member one;
+        one.a.options().cache_bytes = cache_bytes;
+        one.a.options().packed = codec::none;
+        one.a.start().value();
+        one.fill("first");
+        one.a->transact([](transaction& t) {
+                 t.map("key15a").put("Qx7#Zv9@", "Jw3%Yk5&").value();
+                 t.map("key15a").put("text", "").value();
+             }).value();
+        one.world.run_ms(12'000);
+        one.a.stop().value();
+        BOOST_REQUIRE(!one.start_is_slow() && one.has_blocks());
+        one.world.run_ms(2'000);
+        one.a->remove("key15a").value();
+        bool is_done = false;
+        compact(*one.a, [&](const auto& report) { is_done = report.has_value(); });
+        BOOST_REQUIRE(one.world.run_until([&] { return is_done; }));
+        one.world.run_ms(12'000);
+        one.a.stop().value();
+        BOOST_TEST(!block_files(one.a.directory(), "checkpoint").empty());
+        BOOST_TEST((!one.shows("Qx7#Zv9@") && !one.shows("Jw3%Yk5&")));
     }
 }
 

@@ -112,7 +112,7 @@ struct both_forms {
 BOOST_AUTO_TEST_SUITE(flat_writes)
 
 BOOST_AUTO_TEST_CASE(three_writers_and_rollbacks_give_the_states_and_conflicts_of_the_tree) {
-    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         random_generator dice(seed);
         const auto cache = std::make_shared<key_cache>(1U << 20U);
@@ -130,6 +130,7 @@ BOOST_AUTO_TEST_CASE(three_writers_and_rollbacks_give_the_states_and_conflicts_o
                 if (dice.chance(0.1)) now.write_and_roll_back(change, seen);
                 now.flat.flatten();
                 if (seed == 4 && dice.chance(0.1)) now.flat.evict(cache, 0, 5'000, 0);
+                if (seed == 5) now.flat.evict(cache, 0, UINT32_MAX, 0); // each write meets a block
                 for (dot at{header.origin, change.first}; const operation& op : change.operations) {
                     now.apply(op, at, change.stamp, causes[header.origin], nullptr);
                     seen.advance(at.replica, at.counter++);

@@ -199,6 +199,7 @@ struct twin_states {
 struct paging_chances {
     double evicts = 0.1;
     double flattens = 0;
+    double unpacks = 0;
 };
 
 // Gives copies from along the way.
@@ -221,6 +222,8 @@ std::vector<twin_states> replay(const run_list& log, random_generator& dice,
             if (dice.chance(0.1)) now.remove_and_roll_back("k" + std::to_string(dice.below(60)));
             if (dice.chance(chances.evicts)) now.paged.evict(cache, 0, dice.below(30'000), 0);
             if (dice.chance(chances.flattens)) now.paged.flatten();
+            if (chances.unpacks > 0 && dice.chance(chances.unpacks) && now.paged.packs_keys())
+                now.paged.unpack(dice.below(60'000));
         }
         if (now.paged.objects() > 10) index.build(now.paged, 2);
         if (dice.chance(0.1)) copies.push_back(now);
@@ -252,28 +255,36 @@ void compare_differences(const twin_states& mine, const twin_states& theirs, std
     BOOST_REQUIRE_EQUAL(paged.problem(theirs.image_of(theirs.plain)), "");
 }
 
-// Beyond its budget, a loader keeps the bytes of most keys. Without a budget it loads each part into the
-// tree. Gives how many objects are packed.
+// A loader makes flat records, and packs most keys beyond its budget. Gives how many objects are cold.
 std::size_t compare_loads(const std::vector<bytes>& chunks, random_generator& dice) {
     const std::string unwanted = dice.chance(0.7) ? "" : "k" + std::to_string(dice.below(6));
-    auto loaded = [&](paging pages) {
-        keyspace out;
-        const auto load = part_loader(out, std::move(pages), [&](std::string_view key) {
-            return unwanted.empty() || !key.starts_with(unwanted);
-        });
-        for (const bytes& chunk : chunks) read_image_chunk(chunk, load).value();
-        return out;
+    auto is_wanted = [&](std::string_view key) {
+        return unwanted.empty() || !key.starts_with(unwanted);
     };
-    twin_states both{loaded({}), loaded({std::make_shared<key_cache>(512 * dice.below(20))}), {}};
     auto totals = [](const keyspace& of) {
         return std::tuple(of.digest(), of.state_bytes(), of.objects(), of.expiries().size(),
                           of.expiries().had_carried(), of.may_hold_level_4(), of.may_hold_sums());
     };
-    const std::size_t packed = packed_objects(both.paged);
-    BOOST_REQUIRE(totals(both.paged) == totals(both.plain));
-    both.paged.check_invariants();
-    BOOST_REQUIRE(chunks_of(both.paged) == chunks_of(both.plain));
-    both.pass_time(never_ms - 1);
+    std::size_t packed = 0;
+    for (const paging& pages :
+         {paging(), paging{std::make_shared<key_cache>(512 * dice.below(20))}}) {
+        twin_states both;
+        const auto load = part_loader(both.paged, pages, is_wanted);
+        auto load_part = [&](image_part&& part) {
+            if (is_wanted(part.path.front()))
+                both.plain.load(part.path, part.type, std::move(part.fragment));
+            return result<void>();
+        };
+        for (const bytes& chunk : chunks) {
+            read_image_chunk(chunk, load).value();
+            read_image_chunk(chunk, load_part).value();
+        }
+        packed = packed_objects(both.paged);
+        BOOST_REQUIRE(totals(both.paged) == totals(both.plain));
+        both.paged.check_invariants();
+        BOOST_REQUIRE(chunks_of(both.paged) == chunks_of(both.plain));
+        both.pass_time(never_ms - 1);
+    }
     return packed;
 }
 
@@ -324,8 +335,8 @@ BOOST_AUTO_TEST_CASE(packing_cannot_be_observed) {
 }
 
 BOOST_AUTO_TEST_CASE(flattening_cannot_be_observed) {
-    constexpr std::array<paging_chances, 3> all{{{0, 1}, {0.1, 1}, {0.02, 0.02}}};
-    for (std::uint64_t seed = 1; seed <= 9; ++seed) {
+    constexpr std::array<paging_chances, 4> all{{{0, 1}, {0.1, 1}, {0.02, 0.02}, {0.1, 0, 0.1}}};
+    for (std::uint64_t seed = 1; seed <= 12; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         random_generator dice(seed);
         const paging_chances& chances = all.at(seed % all.size());
