@@ -2,6 +2,7 @@
 #include "base/unreadable_block.hpp"
 #include "replica/state/paging/checkpoint_codec.hpp"
 #include "tests/fuzz/targets.hpp"
+#include "tests/replica/state/packed_objects.hpp"
 
 namespace weft::fuzz {
 namespace {
@@ -52,7 +53,9 @@ void decode_block(byte_reader& in) {
     block_table table(64, nullptr);
     table.add("last", {place, place.size + saved_bytes});
     run_replica_task([&] {
-        table.for_each({}, [](const packed_key& one) {
+        const flat_tables none; // the target `flat_records` has some
+        table.for_each({}, [&none](packed_key one) {
+            one.tables = &none;
             if (one.is_record())
                 (void)one.decode_fields([](std::string_view name) { return name.size() != 2; });
             map_store root;
@@ -75,7 +78,7 @@ void decode_checkpoint(byte_reader& in) {
 // Any state that an image gives must come back from its blocks and its checkpoint.
 void pack_and_decode(byte_view chunk) {
     keyspace plain;
-    if (!read_image_chunk(chunk, part_loader(plain, {}))) return;
+    if (!read_image_chunk(chunk, paging_tests::tree_loader(plain))) return;
     keyspace kept; // has the bytes of most keys as they came
     WEFT_CHECK(read_image_chunk(chunk, part_loader(kept, {std::make_shared<key_cache>(0)})));
     WEFT_CHECK(kept.digest() == plain.digest() && kept.has_holes() == plain.has_holes());
@@ -88,9 +91,11 @@ void pack_and_decode(byte_view chunk) {
     again.check_invariants();
     auto image_of = [](const keyspace& state) { return image_chunks(state, 1U << 16U).next(); };
     WEFT_CHECK(again.objects() == plain.objects() && image_of(again.whole()) == image_of(plain));
-    keyspace flat = plain;
+    keyspace flat;
+    WEFT_CHECK(read_image_chunk(chunk, part_loader(flat, {})) && flat.digest() == plain.digest());
     flat.flatten();
-    flat.evict(std::make_shared<key_cache>(0), flat.evictable_bytes() / 2, 1U << 20U, 0, file);
+    flat.evict(std::make_shared<key_cache>(0), flat.cold()->flat().memory_bytes() / 2, 1U << 20U, 0,
+               file);
     const keyspace thawed = through_checkpoint(flat, file);
     thawed.check_invariants();
     WEFT_CHECK(image_of(thawed.whole()) == image_of(plain));

@@ -119,14 +119,14 @@ class Released(Case):
 
     def has_packed_keys(self, version):
         self.unpack(version, "packed")
-        for budget, rebuilds in (("0", True), ("0", False), ("unlimited", False)):
+        for budget in ("0", "0", "unlimited"):
             node = Node(self, "packed", "--cache-bytes", budget, cluster="golden")
             self.has_areas(node, {"areas": json.loads((version / "packed.json").read_text())})
             for area in ("", "site:1"):
                 found = node.do("sql", "select key from job where state = 3", "--csv", "--area", area)
                 self.assertCountEqual(found.split()[1:], [f"job:{number}" for number in (0, 7, 11, 15, 19)])
             self.assertEqual(node.stop(), 0)
-            self.assertEqual("blocks.rebuilding" in node.events(), rebuilds)
+            self.assertEqual(node.events().count("blocks.rebuilding"), 2)  # the first start, for each area
 
     def test_the_archive_of_0_5_0(self):
         self.restores(RELEASED / "0.5.0")

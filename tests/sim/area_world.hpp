@@ -254,6 +254,7 @@ private:
     // Each fault changes this.
     std::int64_t calm_from_ms_ = 0; // all faults so far are over by then, and links are whole again
     std::uint64_t area_frames_ = 0;
+    std::map<std::string, std::uint64_t> device_frames_; // of these, in a quiet time, by area
     bool tail_lost_ = false;            // peers may have changes that their origin has lost
     std::optional<std::size_t> keeper_; // the member that those with an empty disk join
     bool trouble_at_news_ = false;

@@ -181,6 +181,10 @@ void area_world::check_erased(std::size_t index, std::size_t area) {
 void area_world::check_frame(const std::string& from, const std::string& to, byte_view body) {
     if (!body.empty() && body.front() == area_mark) {
         ++area_frames_;
+        if (is_quiet_ && (from.starts_with("tab") || to.starts_with("tab"))) {
+            const area_frame frame = decode_area_frame(body.subspan(1)).value_or(area_frame{});
+            if (const auto* data = std::get_if<channel_data>(&frame)) ++device_frames_[data->area];
+        }
         if (std::string what = options_.print ? tell_area_frame(body.subspan(1), is_quiet_) : "";
             !what.empty())
             note(from + " to " + to + ": " + what);
@@ -407,6 +411,9 @@ std::string area_world::unrest_in_window() {
     is_quiet_ = true;
     run_ms(limits::area_idle_ms + 5'000);
     is_quiet_ = false;
+    // A member asks a waiting device each minute for the changes that it could not apply.
+    for (const auto& [area, count] : std::exchange(device_frames_, {}))
+        before += devices_->waits_in(area) ? count : 0;
     if (area_frames_ != before && !(devices_ && devices_->asks_for_holders()))
         return "a quiet cluster sends " + std::to_string(area_frames_ - before) +
                " frames about areas";

@@ -129,9 +129,8 @@ struct fitting_member : paged_member {
     }
     [[nodiscard]] bool has_blocks() const { return a->freeze()->view().objects.packs_keys(); }
     [[nodiscard]] bool shows(std::string_view text) const {
-        return std::ranges::any_of(files(), [&](const auto& one) {
-            return as_text(one.second).contains(text);
-        });
+        return std::ranges::any_of(
+            files(), [&](const auto& one) { return as_text(one.second).contains(text); });
     }
 };
 
@@ -285,10 +284,12 @@ BOOST_AUTO_TEST_CASE(a_compaction_leaves_no_deleted_name_or_value_in_a_checkpoin
         one.a.options().packed = codec::none;
         one.a.start().value();
         one.fill("first");
-        one.a->transact([](transaction& t) {
-                 t.map("key15a").put("Qx7#Zv9@", "Jw3%Yk5&").value();
-                 t.map("key15a").put("text", "").value();
-             }).value();
+        one.a
+            ->transact([](transaction& t) {
+                t.map("key15a").put("Qx7#Zv9@", "Jw3%Yk5&").value();
+                t.map("key15a").put("text", "").value();
+            })
+            .value();
         one.world.run_ms(12'000);
         one.a.stop().value();
         BOOST_REQUIRE(!one.start_is_slow() && one.has_blocks());

@@ -4,6 +4,7 @@
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/state_image.hpp"
 #include "simulator/simulation.hpp"
+#include "tests/replica/state/packed_objects.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -179,7 +180,8 @@ BOOST_AUTO_TEST_CASE(seeded_records_of_all_types_come_back_the_same) {
         // The memory of a text depends on its history, which no image has.
         keyspace tree;
         const auto image = image_of(all.a->freeze()->view().objects);
-        for (const bytes& chunk : image) read_image_chunk(chunk, part_loader(tree, {})).value();
+        for (const bytes& chunk : image)
+            read_image_chunk(chunk, paging_tests::tree_loader(tree)).value();
 
         keyspace state = tree;
         state.flatten();
@@ -301,7 +303,7 @@ BOOST_AUTO_TEST_CASE(the_sweep_packs_flat_records) {
     const auto image = image_of(state);
     const auto cache = std::make_shared<key_cache>(1U << 20U);
     state.flatten();
-    state.evict(cache, state.evictable_bytes() * 2 / 3, UINT64_MAX, 0);
+    state.evict(cache, flat_part(state).memory_bytes() * 2 / 3, UINT64_MAX, 0);
     BOOST_TEST((!flat_part(state).records().empty() && !state.cold()->table().blocks().empty()));
     state.check_invariants();
     state.evict(cache, 0, UINT64_MAX, 0);

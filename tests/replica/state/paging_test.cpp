@@ -271,9 +271,9 @@ std::size_t compare_loads(const std::vector<bytes>& chunks, random_generator& di
         twin_states both;
         const auto load = part_loader(both.paged, pages, is_wanted);
         auto load_part = [&](image_part&& part) {
-            if (is_wanted(part.path.front()))
-                both.plain.load(part.path, part.type, std::move(part.fragment));
-            return result<void>();
+            return is_wanted(part.path.front())
+                       ? paging_tests::tree_loader(both.plain)(std::move(part))
+                       : result<void>();
         };
         for (const bytes& chunk : chunks) {
             read_image_chunk(chunk, load).value();
