@@ -110,6 +110,40 @@ void load_places(sqlite3* own, replica& r) {
     ::pclose(lines);
 }
 
+// How long do a start with default options, its first read, and the close take?
+void first_read_of_places(benchmark::State& state) {
+    bench::scratch place;
+    auto open = [&](replica_options options) {
+        return open_replica((place.path / "a").string(), std::move(options)).value();
+    };
+    std::string key;
+    {
+        durable_replica r = open({.name = "a", .ack = ack_level::memory()});
+        (void)r->sql("select 1").value();
+        sqlite3* own = nullptr;
+        sqlite3_open(":memory:", &own);
+        load_places(own, *r);
+        sqlite3_close(own);
+        key = r->keys("place:").value().back();
+    }
+    for (auto _ : state) {
+        std::vector<double> reads_ms;
+        std::vector<double> closes_ms;
+        for (int round = 0; round < rounds; ++round) {
+            auto began = bench::clock::now();
+            durable_replica r = open({.name = "a"});
+            if (!r->map(key).get<std::string>("name").value()) std::abort();
+            reads_ms.push_back(bench::seconds_since(began) * 1e3);
+            began = bench::clock::now();
+            r->close().value();
+            closes_ms.push_back(bench::seconds_since(began) * 1e3);
+        }
+        report_rounds(state, "read_ms", reads_ms);
+        report_rounds(state, "close_ms", closes_ms);
+    }
+}
+BENCHMARK(first_read_of_places)->Iterations(1);
+
 void places_grouped(benchmark::State& state, const char* query) {
     bench::scratch place;
     durable_replica r = bench::open(place, "a", bench::plain());

@@ -17,9 +17,16 @@ double in_a_fresh_process(const std::function<double()>& work) {
     return alone.line().hear_number();
 }
 
+// Without a budget there is no checkpoint, so a start reads the snapshot and the log.
+durable_replica open_whole(const bench::scratch& place) {
+    replica_options options = bench::plain();
+    options.cache_bytes = unlimited_cache;
+    return bench::open(place, "a", std::move(options));
+}
+
 double time_to_open(const bench::scratch& place, std::size_t objects) {
     auto began = bench::clock::now();
-    auto r = bench::open(place, "a", bench::plain());
+    auto r = open_whole(place);
     double elapsed = bench::seconds_since(began);
     return r->status()->objects == objects ? elapsed : -1;
 }
@@ -28,7 +35,7 @@ void measure_start(benchmark::State& state, std::size_t operations, std::size_t 
                    const std::function<void(replica&)>& write) {
     bench::scratch place;
     (void)in_a_fresh_process([&] {
-        auto r = bench::open(place, "a", bench::plain());
+        auto r = open_whole(place);
         write(*r);
         return 0.0;
     });

@@ -264,14 +264,16 @@ void checkpointer::write_last(bool member_closes) try {
         if (has_shrunk || !cache.wants_checkpoint(state) ||
             (!state.packs_keys() && (!member_closes || !has_room_for_copy(state))))
             return std::nullopt;
-        // A start reads the whole segment in which its checkpoint lies.
-        if (member_closes && saved_ && driver_.log().seek(closed.applied()) > saved_->at)
-            return freeze(closed);
-        const bool is_unpacked = !state.packs_keys() || closed.data.pager.is_unpacking();
-        if (!is_due(closed, true) &&
-            (!member_closes || (is_unpacked ? saved_->hot_bytes : state.evictable_bytes()) <
-                                   2 * quickly_loaded_bytes))
-            return std::nullopt;
+        if (is_due(closed, true)) return freeze(closed);
+        if (!member_closes) return std::nullopt;
+        // Keys that came from the blocks of the last checkpoint are still there.
+        const bool has_many = state.evictable_bytes() >= 2 * quickly_loaded_bytes;
+        if (!state.packs_keys() || (has_many && closed.data.pager.is_unpacking())) {
+            if (saved_->hot_bytes < 2 * quickly_loaded_bytes) return std::nullopt;
+        } else if (!has_many && driver_.log().seek(closed.applied()) <= saved_->at) {
+            return std::
+                nullopt; // otherwise a start reads the whole segment in which the checkpoint lies
+        }
         return freeze(closed);
     });
     if (has_shrunk)

@@ -98,6 +98,8 @@ void conflict_index::park(const keyspace& state, std::string_view key) {
         if (!may_be_parked(end->second)) return;
     }
     if (first == end || !state.is_paged() || !state.cold()->is_packed(key)) return;
+    // A flat record leaves its block without a thaw. It has no siblings, so it can only break a bound.
+    if (const read_scope pins(state); state.is_flat(key)) return;
     if (has_rival_copies() && copies_->has_rivals_in(key)) return;
     parked_key parked;
     const std::uint64_t before_bytes = bytes_;

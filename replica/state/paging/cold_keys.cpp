@@ -199,6 +199,7 @@ void cold_keys::drop_removed(const keyspace& of) {
         if (const key_window left = entries_of(of.root_, key); left.at != left.end) continue;
         set_staying(key, *written_.find(child_ref{key, {}}), 0);
         written_.erase(child_ref{key, {}});
+        unpin(key); // readers would find it again
     }
     table_.update(stale, of.expiries_.hidden_upto_ms());
     removed_.clear();

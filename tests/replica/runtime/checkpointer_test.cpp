@@ -214,8 +214,9 @@ BOOST_FIXTURE_TEST_CASE(a_state_that_fits_starts_from_blocks_and_then_leaves_the
         world.run_ms(12'000);
         BOOST_TEST((!has_blocks() && read() == wanted));
         a.check_invariants();
-        BOOST_TEST(block_files(a.directory()) == blocks, "nothing has changed");
+        if (!is_killed) a->map("key10").put("more", "little").value();
         is_killed ? a.kill(true) : a.stop().value();
+        BOOST_TEST(block_files(a.directory()) == blocks, "little has changed");
     }
     a.start().value();
     world.run_ms(12'000);
@@ -261,6 +262,50 @@ BOOST_AUTO_TEST_CASE(each_crash_image_of_a_state_that_fits_opens_to_the_same_sta
         for (int round = 0; round < 10; ++round) one.fill("second");
         watch_quiet_time();
         BOOST_TEST(quick > 0U);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_change_that_deletes_many_packed_keys_finds_none_of_them_again,
+                        paged_member) {
+    a.start().value();
+    auto key_of = [](int number) { return "key" + std::to_string(number); };
+    for (int number = 0; number < 80; ++number) {
+        a->map(key_of(number)).put({{"text", "old"}, {"other", 1}}).value();
+        a->lww_register("plain" + key_of(number)).set(1).value();
+    }
+    world.run_ms(1'000);
+    a->transact([&](transaction& t) {
+         for (int number = 0; number < 80; ++number) {
+             BOOST_TEST(t.lww_register("plain" + key_of(number)).exists().value());
+             t.remove(key_of(number)).value();
+             t.remove("plain" + key_of(number)).value();
+         }
+         BOOST_TEST(!t.lww_register("plainkey0").exists().value());
+         t.map("key0").put("text", "new").value();
+         BOOST_TEST(!t.map("key0").get<int>("other").value());
+     }).value();
+    BOOST_TEST((read() == texts{{"key0", "new"}}));
+    a.check_invariants();
+}
+
+BOOST_AUTO_TEST_CASE(writes_settle_the_bounds_that_packed_records_break) {
+    for (const std::int64_t wait_ms : {0, 3'000}) { // before and after the keys are unpacked
+        fitting_member one;
+        rule bounded{.key = "key*", .field = "seats"};
+        bounded.max = value(100);
+        one.a.options().conflict_rules = rules::make({bounded}).value();
+        one.a.start().value();
+        for (const char* key : {"key1", "key2", "key3"})
+            one.a->map(key).put({{"text", ""}, {"seats", 500}}).value();
+        one.fill("first");
+        one.a.stop().value();
+        BOOST_REQUIRE(!one.start_is_slow() && one.has_blocks());
+        BOOST_TEST(one.a->status()->conflicts == 3U);
+        one.world.run_ms(wait_ms);
+        one.a->map("key1").put("seats", 5).value();
+        one.a->map("key2").put("seats", 600).value();
+        one.a->remove("key3").value();
+        BOOST_TEST(one.a->status()->conflicts == 1U);
     }
 }
 
