@@ -430,14 +430,14 @@ BOOST_AUTO_TEST_CASE(a_revert_writes_the_text_that_only_the_backup_has_at_its_pl
     s.start(gateway);
     s.wipe_hub();
     s.run_ms(60'000);
-    BOOST_TEST_REQUIRE(must_be(note(s.hub).read()) == "bd");
+    BOOST_TEST_REQUIRE(must_be(note(s.hub).str()) == "bd");
     must_be(note(s.hub).erase(1, 1));
 
     must_be(s.revert_in(s.hub, "site", {.all = true, .to = {"whole"}, .archive = "sim"}));
     s.run_ms(3'000);
     for (host* one : {&s.hub, &gateway}) {
-        BOOST_TEST(must_be(note(*one).read()) == "abcdefg");
-        BOOST_TEST(must_be((*one)->area("site").text("other").read()) == "hello world");
+        BOOST_TEST(must_be(note(*one).str()) == "abcdefg");
+        BOOST_TEST(must_be((*one)->area("site").text("other").str()) == "hello world");
     }
 }
 

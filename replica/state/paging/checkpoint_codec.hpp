@@ -5,7 +5,7 @@
 namespace weft {
 
 // A paged keyspace as a series of records: its hot and flat keys, the names that hide packed forms, the
-// table, the indexes with their tables, and the sums and shapes of the cold keys. No block is read or written.
+// table, the indexes with their tables, and the sums and shapes of the cold keys. It reads no block.
 class checkpoint_codec {
 public:
     using file_list = std::vector<std::shared_ptr<const block_source>>;
