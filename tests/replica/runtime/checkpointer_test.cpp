@@ -270,7 +270,8 @@ BOOST_FIXTURE_TEST_CASE(a_change_that_deletes_many_packed_keys_finds_none_of_the
     a.start().value();
     auto key_of = [](int number) { return "key" + std::to_string(number); };
     for (int number = 0; number < 80; ++number) {
-        a->map(key_of(number)).put({{"text", "old"}, {"other", 1}}).value();
+        a->map(key_of(number)).put("text", "old").value();
+        a->map(key_of(number)).put("other", 1).value();
         a->lww_register("plain" + key_of(number)).set(1).value();
     }
     world.run_ms(1'000);
@@ -296,7 +297,7 @@ BOOST_AUTO_TEST_CASE(writes_settle_the_bounds_that_packed_records_break) {
         one.a.options().conflict_rules = rules::make({bounded}).value();
         one.a.start().value();
         for (const char* key : {"key1", "key2", "key3"})
-            one.a->map(key).put({{"text", ""}, {"seats", 500}}).value();
+            one.a->map(key).put("seats", 500).value();
         one.fill("first");
         one.a.stop().value();
         BOOST_REQUIRE(!one.start_is_slow() && one.has_blocks());
