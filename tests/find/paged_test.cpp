@@ -394,7 +394,12 @@ BOOST_FIXTURE_TEST_CASE(an_index_lies_on_disk_and_is_ready_at_a_start_with_the_s
 }
 
 BOOST_FIXTURE_TEST_CASE(a_scan_decodes_only_the_fields_that_it_reads, many_jobs) {
+    a->map("j:0000").put("large", std::string(50'000, 'x')).value(); // so it cannot be flat
+    world.run_ms(3'000);
     const frozen_state now = a->freeze().value();
+    (*now.objects("j:0001").begin()).with_field("due", {}, [](const stored_fields& all) {
+        BOOST_TEST(all.find("due").is_flat());
+    });
     const frozen_object one = *now.objects("j:").begin();
     one.with_field("due", {}, [](const stored_fields& all) {
         BOOST_TEST((all.names() == std::vector<std::string_view>{"due"}));

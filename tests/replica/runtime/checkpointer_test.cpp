@@ -296,8 +296,7 @@ BOOST_AUTO_TEST_CASE(writes_settle_the_bounds_that_packed_records_break) {
         bounded.max = value(100);
         one.a.options().conflict_rules = rules::make({bounded}).value();
         one.a.start().value();
-        for (const char* key : {"key1", "key2", "key3"})
-            one.a->map(key).put("seats", 500).value();
+        for (const char* key : {"key1", "key2", "key3"}) one.a->map(key).put("seats", 500).value();
         one.fill("first");
         one.a.stop().value();
         BOOST_REQUIRE(!one.start_is_slow() && one.has_blocks());
