@@ -45,12 +45,12 @@ public:
     }
 
     // Gives nothing if the key has to be hot. The result lives as long as this object and the chunk.
-    [[nodiscard]] std::optional<packed_key> count_as_cold(keyspace& of, bool packs) {
+    [[nodiscard]] std::optional<packed_key> count_as_cold(keyspace& of) {
         inserter_.finish();
         field_sizes_.varint(0);
         return cold_keys::count_unlisted(
             of, objects_, moments_,
-            {.key = key_, .parts = parts_, .field_sizes = field_sizes_.view()}, packs, flat_);
+            {.key = key_, .parts = parts_, .field_sizes = field_sizes_.view()}, flat_);
     }
 
     // Afterwards the keyspace has what it would have after a `load` of each part.
@@ -81,9 +81,9 @@ private:
     bytes flat_;
 };
 
-// A record becomes flat, and beyond the budget any key would only be packed again. So such a key is built
-// aside, to check and to hash it, and never enters the tree. Every other key, and the last one of each chunk,
-// is loaded part by part.
+// Once the state is beyond its budget, a key that came into the tree would only be packed again. So such a
+// key is built aside, to check and to hash it, and goes into a block: as a flat record, or in the bytes in
+// which it has come. Every other key, and the last one of each chunk, is loaded part by part.
 class image_loader {
 public:
     image_loader(keyspace& into, paging pages, key_filter wanted)
@@ -93,7 +93,7 @@ public:
         const std::string_view key = part.path.front();
         if (arriving_ && arriving_->key() != key) pack_arrived();
         if (!wanted_ || wanted_(key)) {
-            if (!arriving_ && may_skip_tree(part)) arriving_.emplace(part);
+            if (!arriving_ && may_skip_tree(key)) arriving_.emplace(part);
             if (!arriving_ || !arriving_->add(part)) load(part);
         }
         if (!part.ends_chunk) return;
@@ -102,11 +102,8 @@ public:
     }
 
 private:
-    [[nodiscard]] bool may_skip_tree(const image_part& first) const {
-        const std::string_view key = first.path.front();
-        if (first.kept_names > 0) return false;
-        if (!pager_.is_packing()) return first.path.size() > 1 && into_.may_build(key);
-        return (packed_.empty() || packed_.back().key < key) &&
+    [[nodiscard]] bool may_skip_tree(std::string_view key) const {
+        return pager_.is_packing() && (packed_.empty() || packed_.back().key < key) &&
                into_.cold()->is_unknown(into_, key);
     }
 
@@ -126,16 +123,10 @@ private:
     }
 
     void pack_arrived() {
-        const bool packs = pager_.is_packing();
-        const std::optional<packed_key> cold = arriving_->count_as_cold(into_, packs);
+        const std::optional<packed_key> cold = arriving_->count_as_cold(into_);
         if (!cold) return load_arrived();
-        if (packs) {
-            packed_.push_back(*cold);
-            made_.raw(made_part_of(packed_.back()));
-        } else {
-            cold_keys::of_state(into_).add_counted(*cold);
-            pager_.before_part(into_, cold->key);
-        }
+        packed_.push_back(*cold);
+        made_.raw(made_part_of(packed_.back()));
         arriving_.reset();
     }
 

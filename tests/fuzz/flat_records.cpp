@@ -2,7 +2,6 @@
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/state_image.hpp"
 #include "tests/fuzz/targets.hpp"
-#include "tests/replica/state/packed_objects.hpp"
 
 #include <algorithm>
 
@@ -38,8 +37,8 @@ void flat(byte_view data) {
     byte_reader in(data);
     const byte_view damage = in.raw(in.u8());
     keyspace plain;
-    if (!read_image_chunk(in.raw(in.left()), paging_tests::tree_loader(plain)) ||
-        plain.has_holes() || plain.resident().children().empty())
+    if (!read_image_chunk(in.raw(in.left()), part_loader(plain, {})) || plain.has_holes() ||
+        plain.resident().children().empty())
         return;
     keyspace flattened = plain;
     flattened.flatten();

@@ -41,15 +41,6 @@ bool is_record(key_window entries) {
     return entries.at == entries.end;
 }
 
-bool has_plain_kinds(const map_store& map) {
-    return map.children().size() <= 2 * limits::flat_fields_max &&
-           std::ranges::all_of(map.children(), [](const child_entry& one) {
-               const auto* below = std::get_if<map_store>(&one.value.data());
-               return is_plain_kind(one.key.type().kind) &&
-                      (below == nullptr || has_plain_kinds(*below));
-           });
-}
-
 std::uint64_t unpacked_bytes_of(const field_index& index) {
     return index.entries().unpacked_bytes();
 }
@@ -569,7 +560,7 @@ bool cold_keys::is_absent(const keyspace& of, std::string_view key) const {
 
 std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_store& objects,
                                                     const expiry_store& moments, packed_key given,
-                                                    bool packs, bytes& flat) {
+                                                    bytes& flat) {
     given.moment_ms = moments.moment_ms();
     // The index of expiries takes note of the first moment and of the first carried one. It also watches keys
     // that are hidden, or whose moments follow their objects.
@@ -578,7 +569,6 @@ std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_stor
                              (moments.has_carried() && !of.expiries_.had_carried()) ||
                              given.moment_ms <= of.expiries_.hidden_upto_ms()))
         return std::nullopt;
-    if (!packs && !has_plain_kinds(objects)) return std::nullopt;
     const key_window entries{nullptr, objects.children().begin()};
     const residence found = residence_of(of, given.key, entries);
     if (found.stays || objects.children().empty()) return std::nullopt;
@@ -588,9 +578,8 @@ std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_stor
     const bool has_record = is_record(entries);
     std::optional<bytes> content =
         has_record && found.marks == 0
-            ? of_state(of).encode_counted(entries.at->value.as<map_store>(), moments)
+            ? of.cold_->encode_counted(entries.at->value.as<map_store>(), moments)
             : std::nullopt;
-    if (!content && !packs) return std::nullopt;
 
     for (const child_entry& one : objects.children()) of.note_types(one.value);
     of.root_.add_kinds(objects.kinds());

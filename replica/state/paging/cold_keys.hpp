@@ -26,7 +26,7 @@
 //            pass
 //   unpack   brings all keys of a state back to memory, which then has no blocks
 //   job      builds a state of its own by the same writes, and evicts from it: job_pager.hpp
-//   load     of an image makes flat records, and beyond the budget packs keys as they come: part_loader.cpp
+//   load     of an image beyond the budget packs most keys as they come: part_loader.cpp
 //
 // What must stay true:
 //
@@ -138,15 +138,12 @@ public:
     // The same, but it is exact, and may read a block.
     [[nodiscard]] bool is_absent(const keyspace& of, std::string_view key) const;
     // Makes an unknown key cold without a way through the tree. `objects` and `moments` are what its parts
-    // hold. Gives the complete cold key, whose bytes may lie in `flat`. One of the next two functions has to
-    // get it before anything reads or writes that key. Gives nothing, and changes nothing, if the key has to
-    // be hot first. Unless it `packs`, it takes only plain flat records.
-    [[nodiscard]] static std::optional<packed_key>
-    count_unlisted(keyspace& of, const map_store& objects, const expiry_store& moments,
-                   packed_key given, bool packs, bytes& flat);
-    void add_counted(const packed_key& flat) {
-        flat_.add(flat.key, flat_record(flat.parts, flat.state_bytes));
-    }
+    // hold. Gives the complete packed key, whose bytes may lie in `flat`. `list_counted` has to get it before
+    // anything reads or writes that key. Gives nothing, and changes nothing, if the key has to be hot first.
+    [[nodiscard]] static std::optional<packed_key> count_unlisted(keyspace& of,
+                                                                  const map_store& objects,
+                                                                  const expiry_store& moments,
+                                                                  packed_key given, bytes& flat);
     static void list_counted(keyspace& of, std::span<const packed_key> keys);
     // The cold part of that keyspace, which gets one if need be.
     [[nodiscard]] static cold_keys& of_state(keyspace& state);

@@ -10,7 +10,7 @@ std::uint64_t cold_keys::unpack_block(keyspace& of) {
         if (is_written(one->key)) continue;
         done += one->state_bytes;
         if (one->is_flat() && flat_map(one->parts, flat_.tables()).is_plain()) {
-            add_counted(*one);
+            flat_.add(one->key, flat_record(one->parts, one->state_bytes));
             continue;
         }
         keyspace decoded;

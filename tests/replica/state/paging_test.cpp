@@ -255,7 +255,7 @@ void compare_differences(const twin_states& mine, const twin_states& theirs, std
     BOOST_REQUIRE_EQUAL(paged.problem(theirs.image_of(theirs.plain)), "");
 }
 
-// A loader makes flat records, and packs most keys beyond its budget. Gives how many objects are cold.
+// A loader packs most keys beyond its budget. Gives how many objects are cold.
 std::size_t compare_loads(const std::vector<bytes>& chunks, random_generator& dice) {
     const std::string unwanted = dice.chance(0.7) ? "" : "k" + std::to_string(dice.below(6));
     auto is_wanted = [&](std::string_view key) {
