@@ -6,6 +6,7 @@ expected="weft 0.6: equal" # what the program prints
 # Whether it works is asked, not how fast. Clang takes half of GCC's time, which compiled what is installed.
 export CXX="ccache g++" CXXFLAGS="-O0 -ffile-prefix-map=$scratch=." CMAKE_GENERATOR=Ninja
 if command -v clang++-22 >/dev/null; then CXX="ccache clang++-22"; fi
+no_modules=-DCMAKE_CXX_SCAN_FOR_MODULES=OFF # the scanner takes ccache for the compiler
 CCACHE_DIR=$(ccache --get-config cache_dir) # debhelper gives the compiler another home
 export CCACHE_DIR CCACHE_BASEDIR=$scratch
 
@@ -79,7 +80,7 @@ set_target_properties(other PROPERTIES INTERFACE_INCLUDE_DIRECTORIES $folder/oth
 add_library(with_other OBJECT other.cpp)
 target_link_libraries(with_other weft::weft other)
 END
-    quietly "${installed[@]}" cmake -S "$folder" -B "$folder/build"
+    quietly "${installed[@]}" cmake "$no_modules" -S "$folder" -B "$folder/build"
     quietly cmake --build "$folder/build"
     runs "find_package" "$expected" "${installed[@]}" "$folder/build/app"
     rm -rf "$scratch/apps"
