@@ -77,6 +77,7 @@ void report_rounds(benchmark::State& state, const std::string& name,
 
 // The places of examples/data, which SQLite reads, as a table of its own and as maps.
 void load_places(sqlite3* own, replica& r) {
+    // NOLINTNEXTLINE(bugprone-command-processor): the command is a constant
     std::FILE* lines = ::popen("gzip -dc examples/data/cities.jsonl.gz", "r");
     sqlite3_exec(
         own, "create table place(key text, name, country, admin, feature, population, lon, lat)",
