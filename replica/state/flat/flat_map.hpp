@@ -20,6 +20,7 @@ public:
     [[nodiscard]] static std::size_t number_at(const std::byte* at) {
         return std::to_integer<std::size_t>(at[0]) + (std::to_integer<std::size_t>(at[1]) << 8U);
     }
+    // The number of a map's shape, or the size of a list.
     [[nodiscard]] std::size_t head() const { return number_at(ends_ - 2); }
     // The number of cells.
     [[nodiscard]] std::size_t size() const { return size_; }
@@ -84,8 +85,9 @@ public:
     // The object of a list's element; nothing if that is a value, or an object of another type.
     [[nodiscard]] static std::optional<flat_cell> object_in(byte_view element, type_id type);
 
-    // The shapes of this map and of all maps in it, with repetitions.
+    // Numbers of shapes.
     using number_list = short_vector<std::uint16_t, 32>;
+    // The shapes of this map and of all maps in it, with repetitions.
     [[nodiscard]] number_list shape_numbers() const;
     // Whether all fields of these shapes are of a plain kind.
     [[nodiscard]] bool is_plain() const;

@@ -55,6 +55,7 @@ public:
 
     // Each record that names shapes is counted once, for as long as its key is flat, in memory or in a block.
     void add_record(byte_view record);
+    // Ends that, and frees the shapes that no other record names.
     void drop_record(byte_view record);
     // Whether exactly these records are counted: `for_each` gives them to its argument.
     void check_invariants(

@@ -31,7 +31,9 @@ struct packed_key {
     std::uint8_t marks = 0;
     const flat_tables* tables = nullptr; // needed to read the content of a flat record
 
+    // Whether it is a flat record, in memory or in a block.
     [[nodiscard]] bool is_flat() const { return (marks & mark_flat) != 0; }
+    // Whether it was read from a block.
     [[nodiscard]] bool lies_in_block() const { return source != nullptr; }
     // Whether its only object is a map that readers see.
     [[nodiscard]] bool is_record() const { return is_flat() || !field_sizes.empty(); }
