@@ -1,4 +1,5 @@
 // Loads a state from its image, within a budget.
+#include "replica/state/flat/record_outline.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/paging/part_inserter.hpp"
 #include "replica/state/state_image.hpp"
@@ -13,10 +14,13 @@ namespace weft {
 namespace {
 
 // One key that arrives in the form in which image_chunks::pack would write it. It borrows from the chunk.
+// Its parts go into an outline for as long as that takes them, and then into a tree aside.
 class arriving_key {
 public:
-    explicit arriving_key(const image_part& first)
-        : key_(first.path.front()), parts_(first.encoded.first(0)) {}
+    arriving_key(const image_part& first, record_outline& outline)
+        : key_(first.path.front()), parts_(first.encoded.first(0)), outline_(&outline) {
+        outline.clear();
+    }
     arriving_key(const arriving_key&) = delete;
     arriving_key& operator=(const arriving_key&) = delete;
     ~arriving_key() = default;
@@ -34,9 +38,9 @@ public:
         if (!has_usual_lead || !moments_.empty()) return false;
         if (part.type.kind == type_kind::expiry) {
             moments_ = std::move(part.fragment.as<expiry_store>());
-        } else if (!is_whole(part.fragment) ||
-                   !inserter_.add(part.path, part.type, part.fragment)) {
-            return false;
+        } else if (outline_ == nullptr || !outline_->add(part.path, part.type, part.fragment)) {
+            if (!is_whole(part.fragment) || !tree().add(part.path, part.type, part.fragment))
+                return false;
         }
         if (is_new_field && !std::exchange(field_, field).empty())
             field_sizes_.varint(parts_.size() - std::exchange(field_begin_, parts_.size()));
@@ -46,7 +50,12 @@ public:
 
     // Gives nothing if the key has to be hot. The result lives as long as this object and the chunk.
     [[nodiscard]] std::optional<packed_key> count_as_cold(keyspace& of) {
-        inserter_.finish();
+        if (outline_ != nullptr && !outline_->empty()) {
+            outline_->finish();
+            if (auto out = cold_keys::count_unlisted(of, key_, *outline_, moments_, flat_))
+                return out;
+        }
+        tree().finish();
         field_sizes_.varint(0);
         return cold_keys::count_unlisted(
             of, objects_, moments_,
@@ -55,7 +64,7 @@ public:
 
     // Afterwards the keyspace has what it would have after a `load` of each part.
     void make_hot(keyspace& in) {
-        inserter_.finish();
+        tree().finish();
         objects_.change_children([&](const child_key& name, object& whole) {
             (void)in.put({key_, name.type()},
                          std::exchange(whole, object::of_type(name.type().kind)));
@@ -64,6 +73,11 @@ public:
     }
 
 private:
+    part_inserter& tree() {
+        if (outline_ != nullptr) std::exchange(outline_, nullptr)->move_to(inserter_);
+        return inserter_;
+    }
+
     // keyspace::load notes the others for keyspace::has_holes.
     static bool is_whole(const object& fragment) {
         const auto* items = std::get_if<sequence_store>(&fragment.data());
@@ -72,6 +86,7 @@ private:
 
     std::string_view key_;
     byte_view parts_;
+    record_outline* outline_; // null once the tree has the parts
     map_store objects_;
     part_inserter inserter_{objects_, 0};
     expiry_store moments_;
@@ -82,8 +97,8 @@ private:
 };
 
 // Once the state is beyond its budget, a key that came into the tree would only be packed again. So such a
-// key is built aside, to check and to hash it, and goes into a block: as a flat record, or in the bytes in
-// which it has come. Every other key, and the last one of each chunk, is loaded part by part.
+// key is checked and hashed aside, and goes into a block: as a flat record, or in the bytes in which it has
+// come. Every other key, and the last one of each chunk, is loaded part by part.
 class image_loader {
 public:
     image_loader(keyspace& into, paging pages, key_filter wanted)
@@ -93,7 +108,7 @@ public:
         const std::string_view key = part.path.front();
         if (arriving_ && arriving_->key() != key) pack_arrived();
         if (!wanted_ || wanted_(key)) {
-            if (!arriving_ && may_skip_tree(key)) arriving_.emplace(part);
+            if (!arriving_ && may_skip_tree(key)) arriving_.emplace(part, outline_);
             if (!arriving_ || !arriving_->add(part)) load(part);
         }
         if (!part.ends_chunk) return;
@@ -154,6 +169,7 @@ private:
     keyspace& into_;
     job_pager pager_;
     key_filter wanted_;
+    record_outline outline_;
     std::optional<arriving_key> arriving_;
     // Keys of this chunk that are counted, and in no block yet. The next member has what was made for them.
     std::vector<packed_key> packed_;

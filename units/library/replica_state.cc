@@ -31,6 +31,7 @@
 #include "replica/state/flat/flat_parts.cpp"
 #include "replica/state/flat/flat_record.cpp"
 #include "replica/state/flat/flat_tables.cpp"
+#include "replica/state/flat/record_outline.cpp"
 #include "replica/state/fork_notes.cpp"
 #include "replica/state/hidden_counters.cpp"
 #include "replica/state/index_cursor.cpp"

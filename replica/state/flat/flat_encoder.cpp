@@ -1,7 +1,8 @@
-// How a tree becomes a flat record.
+// How a tree or an outline becomes a flat record.
 #include "replica/state/field_value.hpp"
 #include "replica/state/flat/flat_dots.hpp"
 #include "replica/state/flat/flat_record.hpp"
+#include "replica/state/flat/record_outline.hpp"
 #include "replica/state/flat/table_writer.hpp"
 
 #include <algorithm>
@@ -56,7 +57,7 @@ bool is_only_appended(const sequence_store& list) {
 }
 
 // Nothing if the object cannot lie in a cell.
-std::optional<cell_form> cell_form_of(const child_entry& one) {
+std::optional<cell_form> cell_form_of(const auto& one) {
     const type_kind kind = one.key.type().kind;
     if (kind == type_kind::map) return cell_form::map;
     if (is_container(kind) || exceeds_any_cell(one.value) || has_erased_items(one.value))
@@ -66,17 +67,29 @@ std::optional<cell_form> cell_form_of(const child_entry& one) {
         if (one.value.summed() != nullptr) return cell_form::sums;
         if (any_present(*writes)) return cell_form::write;
     }
-    return kind == type_kind::list && is_only_appended(one.value.as<sequence_store>())
+    return kind == type_kind::list && is_only_appended(one.value.template as<sequence_store>())
                ? cell_form::list
                : cell_form::saved;
 }
 
+// The encoder reads both forms of a map through these.
+const map_store::children_type& fields_in(const child_entry& map) {
+    return map.value.as<map_store>().children();
+}
+std::span<const outline_entry> fields_in(const outline_entry& map) { return map.children; }
+auto first_named(const map_store::children_type& in, std::string_view name) {
+    return in.lower_bound(child_ref{name, before_all_types});
+}
+auto first_named(std::span<const outline_entry> in, std::string_view name) {
+    return std::ranges::lower_bound(in, name, {},
+                                    [](const outline_entry& one) { return one.key.name(); });
+}
+
 // Most cells are of the change that has created the record. It looks at `left` objects at most.
-void find_oldest_write(const map_store& in, std::size_t& left, std::optional<stamped_dot>& out) {
-    for (auto at = in.children().begin(); left > 0 && at != in.children().end(); ++at) {
+void find_oldest_write(const auto& fields, std::size_t& left, std::optional<stamped_dot>& out) {
+    for (auto at = fields.begin(); left > 0 && at != fields.end(); ++at) {
         --left;
-        if (const auto* below = std::get_if<map_store>(&at->value.data()))
-            find_oldest_write(*below, left, out);
+        if (is_container(at->key.type().kind)) find_oldest_write(fields_in(*at), left, out);
         const auto* writes = std::get_if<register_store<value>>(&at->value.data());
         if (writes == nullptr || writes->empty()) continue;
         const auto& one = *writes->begin();
@@ -86,72 +99,87 @@ void find_oldest_write(const map_store& in, std::size_t& left, std::optional<sta
 }
 
 // Each function gives false if the record has no flat form.
+template <class Fields>
 class flat_encoder {
 public:
-    flat_encoder(flat_tables::numbering& numbers, const stamped_dot& base)
-        : numbers_(&numbers), base_(base) {}
-
-    [[nodiscard]] bool write_record(byte_writer& out, const map_store& fields,
-                                    const expiry_store& moments) {
+    [[nodiscard]] static std::optional<bytes> encode_record(const Fields& fields,
+                                                            const expiry_store& moments,
+                                                            flat_tables::numbering& numbers) {
+        constexpr std::size_t usual_record_bytes = 512;
         if (moments.size() > 1 || (!moments.empty() && moments.begin()->payload != never_ms))
-            return false;
-        write_flat_base(out, base_, *numbers_);
+            return std::nullopt;
+        std::size_t left = limits::flat_cells_max;
+        std::optional<stamped_dot> oldest;
+        find_oldest_write(fields, left, oldest);
+        flat_encoder self(numbers, oldest.value_or(stamped_dot()));
+        byte_writer out;
+        out.reserve(usual_record_bytes);
+        write_flat_base(out, self.base_, numbers);
         out.varint(moments.size());
-        for (const auto& mark : moments) write_dot(out, {mark.at, base_.stamp});
-        return write_map(out, fields) && out.size() <= limits::flat_record_bytes_max;
+        for (const auto& mark : moments) self.write_dot(out, {mark.at, self.base_.stamp});
+        if (!self.write_map(out, fields) || out.size() > limits::flat_record_bytes_max)
+            return std::nullopt;
+        return out.take();
     }
 
 private:
+    using place = decltype(std::declval<const Fields&>().begin());
+
+    flat_encoder(flat_tables::numbering& numbers, const stamped_dot& base)
+        : numbers_(&numbers), base_(base) {}
+
     void write_dot(byte_writer& out, const stamped_dot& one) {
         write_flat_dot(out, one, base_, *numbers_);
     }
 
-    [[nodiscard]] bool write_map(byte_writer& out, const map_store& map) {
-        if (map.children().size() > 2 * limits::flat_fields_max) return false;
-        auto is_field = [](const child_entry& one) { // a list writes its objects
+    [[nodiscard]] bool write_map(byte_writer& out, const Fields& map) {
+        if (map.size() > 2 * limits::flat_fields_max) return false;
+        auto is_field = [](const auto& one) { // a list writes its objects
             return one.key.type().kind != type_kind::list_objects;
         };
-        const auto fields =
-            static_cast<std::size_t>(std::ranges::count_if(map.children(), is_field));
+        const auto fields = static_cast<std::size_t>(std::ranges::count_if(map, is_field));
         if (fields > limits::flat_fields_max) return false;
         flat_shape shape;
+        shape.reserve(fields);
         table_writer table(out, fields);
         std::size_t entries = 0; // of `map`
-        for (const child_entry& one : map.children()) {
-            if (!is_field(one)) continue;
-            const std::optional<cell_form> form = cell_form_of(one);
-            const std::size_t held = form ? write_cell(out, map, one, *form) : 0;
+        for (place at = map.begin(); at != map.end(); ++at) {
+            if (!is_field(*at)) continue;
+            const std::optional<cell_form> form = cell_form_of(*at);
+            const std::size_t held = form ? write_cell(out, map, at, *form) : 0;
             if (!form || held == 0 || !table.end_cell()) return false;
             entries += held;
-            shape.push_back({one.key, *form});
+            shape.emplace_back(at->key, *form);
         }
         table.set_head(numbers_->number_of(shape));
-        return entries == map.children().size();
+        return entries == map.size();
     }
 
-    // Gives how many children of `around` the cell holds: a list brings its objects. 0 in place of false.
-    [[nodiscard]] std::size_t write_cell(byte_writer& out, const map_store& around,
-                                         const child_entry& one, cell_form form) {
-        if (form == cell_form::map) return write_map(out, one.value.as<map_store>()) ? 1 : 0;
+    // Gives how many entries of `around` the cell holds: a list brings its objects. 0 in place of false.
+    [[nodiscard]] std::size_t write_cell(byte_writer& out, const Fields& around, const place& at,
+                                         cell_form form) {
+        const object& content = at->value;
+        if (form == cell_form::map) return write_map(out, fields_in(*at)) ? 1 : 0;
         if (form == cell_form::list) {
-            const object* objects = around.find({one.key.name(), {type_kind::list_objects}});
-            if (!write_list(out, one.value.as<sequence_store>(),
-                            objects != nullptr ? objects->as<map_store>() : map_store()))
-                return 0;
-            return objects != nullptr ? 2 : 1;
+            const auto& list = content.as<sequence_store>();
+            place next = at;
+            if (++next == around.end() ||
+                !child_less::equal(next->key, child_ref{at->key.name(), {type_kind::list_objects}}))
+                return write_list(out, list, {}) ? 1 : 0;
+            return write_list(out, list, fields_in(*next)) ? 2 : 0;
         }
         if (form == cell_form::write) {
-            const auto& write = *one.value.writes()->begin();
+            const auto& write = *content.writes()->begin();
             write_dot(out, {write.at, write.payload.at});
             encode(out, write.payload.content);
         } else {
-            one.value.encode_to(out);
+            content.encode_to(out);
         }
         return 1;
     }
 
     [[nodiscard]] bool write_list(byte_writer& out, const sequence_store& list,
-                                  const map_store& objects) {
+                                  const Fields& objects) {
         const std::size_t size = list.items().size().points;
         if (size > limits::flat_cells_max) return false;
         write_dot(out, {list.written().begin()->at, base_.stamp});
@@ -160,8 +188,8 @@ private:
         std::size_t entries = 0; // of `objects`
         bool fits = true;
         list.items().for_each_shown(0, [&](item_id item, std::string_view, const value* element) {
-            if (const child_entry* inner = object_of(item, *element, objects)) {
-                const std::size_t held = write_element(out, objects, *inner);
+            if (const place inner = object_of(item, *element, objects); inner != objects.end()) {
+                const std::size_t held = write_element(out, objects, inner);
                 entries += held;
                 fits = held > 0;
             } else {
@@ -170,29 +198,29 @@ private:
             }
             return fits = fits && table.end_cell();
         });
-        return fits && entries == objects.children().size();
+        return fits && entries == objects.size();
     }
 
     // The object that an element names, if the name follows from the item and the object's type.
-    [[nodiscard]] static const child_entry* object_of(item_id item, const value& element,
-                                                      const map_store& objects) {
+    [[nodiscard]] static place object_of(item_id item, const value& element,
+                                         const Fields& objects) {
         const std::optional<std::string_view> name = element.as_object();
-        if (!name) return nullptr;
-        const auto at = objects.children().lower_bound(child_ref{*name, before_all_types});
+        if (!name) return objects.end();
+        const place at = first_named(objects, *name);
         const bool is_its =
-            at != objects.children().end() && at->key.name() == *name &&
+            at != objects.end() && at->key.name() == *name &&
             *name == object_name(static_cast<std::uint8_t>(at->key.type().kind), item);
-        return is_its ? &*at : nullptr;
+        return is_its ? at : objects.end();
     }
 
     // As write_cell.
-    [[nodiscard]] std::size_t write_element(byte_writer& out, const map_store& objects,
-                                            const child_entry& one) {
-        const std::optional<cell_form> form = cell_form_of(one);
+    [[nodiscard]] std::size_t write_element(byte_writer& out, const Fields& objects,
+                                            const place& at) {
+        const std::optional<cell_form> form = cell_form_of(*at);
         if (!form) return 0;
         out.u8(static_cast<std::uint8_t>(*form));
-        encode(out, one.key.type());
-        return write_cell(out, objects, one, *form);
+        encode(out, at->key.type());
+        return write_cell(out, objects, at, *form);
     }
 
     flat_tables::numbering* numbers_;
@@ -203,13 +231,14 @@ private:
 
 std::optional<bytes> encode_flat(const map_store& fields, const expiry_store& moments,
                                  flat_tables::numbering& numbers) {
-    std::size_t left = limits::flat_cells_max;
-    std::optional<stamped_dot> oldest;
-    find_oldest_write(fields, left, oldest);
-    byte_writer out;
-    if (!flat_encoder(numbers, oldest.value_or(stamped_dot())).write_record(out, fields, moments))
-        return std::nullopt;
-    return out.take();
+    return flat_encoder<map_store::children_type>::encode_record(fields.children(), moments,
+                                                                 numbers);
+}
+
+std::optional<bytes> encode_flat(const outline_entry& map, const expiry_store& moments,
+                                 flat_tables::numbering& numbers) {
+    return flat_encoder<std::span<const outline_entry>>::encode_record(map.children, moments,
+                                                                       numbers);
 }
 
 } // namespace weft

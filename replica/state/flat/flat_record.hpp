@@ -23,6 +23,8 @@
 //     others   the object's own encoding
 namespace weft {
 
+struct outline_entry;
+
 // The bytes of one flat record. They never change, so copies share them.
 class flat_record {
 public:
@@ -60,6 +62,9 @@ private:
 // however large the map is.
 [[nodiscard]] std::optional<bytes> encode_flat(const map_store& fields, const expiry_store& moments,
                                                flat_tables::numbering& numbers);
+// The same bytes, from the top of a record_outline.
+[[nodiscard]] std::optional<bytes>
+encode_flat(const outline_entry& map, const expiry_store& moments, flat_tables::numbering& numbers);
 
 // Appends what image_chunks::pack gives for the key as a tree. It trusts the bytes, as flat_map does.
 void write_flat_parts(byte_writer& out, std::string_view key, byte_view record,

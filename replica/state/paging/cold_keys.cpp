@@ -2,6 +2,7 @@
 #include "replica/state/paging/cold_keys.hpp"
 
 #include "replica/state/flat/limits.hpp"
+#include "replica/state/flat/record_outline.hpp"
 #include "replica/state/moved_documents.hpp"
 #include "replica/state/paging/residence.hpp"
 #include "replica/state/shown_objects.hpp"
@@ -94,8 +95,8 @@ std::uint64_t cold_keys::shape_bytes_max() const {
     return limits::flat_shapes_free_bytes + (weight_.state_bytes / 64);
 }
 
-std::optional<bytes> cold_keys::encode_counted(const map_store& fields,
-                                               const expiry_store& moments) {
+template <class Map>
+std::optional<bytes> cold_keys::encode_counted(const Map& fields, const expiry_store& moments) {
     flat_tables::numbering numbers(flat_.tables());
     std::optional<bytes> out = encode_flat(fields, moments, numbers);
     if (!out || !numbers.commit(shape_bytes_max())) return std::nullopt;
@@ -583,21 +584,46 @@ std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_stor
 
     for (const child_entry& one : objects.children()) of.note_types(one.value);
     of.root_.add_kinds(objects.kinds());
-    of.indexes_.clear();
-    of.weight_.add(weight);
-    of.cold_objects_ += objects.live_children();
-    cold_keys& cold = *of.cold_;
-    cold.pins_.is_whole_stale = true;
-    cold.weight_.add(weight);
-    if (given.moment_ms != never_ms) {
-        ++cold.expiring_;
-        cold.expiring_bytes_ += weight.state_bytes;
-    }
-    given.state_bytes = weight.state_bytes;
+    of.cold_->count_loaded(of, given, weight, objects.live_children());
     given.marks = content ? mark_flat : found.marks;
     if (!has_record || content) given.field_sizes = {};
     if (content) given.parts = flat = std::move(*content);
     return given;
+}
+
+std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, std::string_view key,
+                                                    const record_outline& record,
+                                                    const expiry_store& moments, bytes& flat) {
+    if (!moments.empty() && (!of.may_hold_expiries() || moments.has_carried())) return std::nullopt;
+    const residence found = residence_of(of, key, {});
+    if (found.stays || found.marks != 0) return std::nullopt;
+    object_weight weight = record.weight();
+    weight.add(of.expiries_.weigh_moments(key, {type_kind::map}, moments));
+    std::optional<bytes> content = weight.state_bytes < large_key_bytes
+                                       ? of.cold_->encode_counted(record.top(), moments)
+                                       : std::nullopt;
+    if (!content) return std::nullopt;
+
+    of.had_documents_ = of.had_documents_ || record.has(type_kind::remove_wins_map);
+    of.had_texts_ = of.had_texts_ || record.has(type_kind::text);
+    of.root_.add_kinds(1U << static_cast<unsigned>(type_kind::map));
+    packed_key out{.key = key, .parts = flat = std::move(*content), .marks = mark_flat};
+    of.cold_->count_loaded(of, out, weight, 1);
+    return out;
+}
+
+void cold_keys::count_loaded(keyspace& of, packed_key& one, const object_weight& weight,
+                             std::size_t objects) {
+    of.indexes_.clear();
+    of.weight_.add(weight);
+    of.cold_objects_ += objects;
+    pins_.is_whole_stale = true;
+    weight_.add(weight);
+    if (one.moment_ms != never_ms) {
+        ++expiring_;
+        expiring_bytes_ += weight.state_bytes;
+    }
+    one.state_bytes = weight.state_bytes;
 }
 
 void cold_keys::list_counted(keyspace& of, std::span<const packed_key> keys) {

@@ -38,6 +38,8 @@
 //   6  An unreadable key is never taken for an absent one: unreadable_block is thrown, and the replica stops.
 namespace weft {
 
+class record_outline;
+
 // Cold records that follow one another.
 struct record_run {
     std::optional<block_reader> block = {}; // has their bytes, unless they are flat
@@ -144,6 +146,10 @@ public:
                                                                   const map_store& objects,
                                                                   const expiry_store& moments,
                                                                   packed_key given, bytes& flat);
+    // The same for a flat record. Gives nothing if the outline has no flat form.
+    [[nodiscard]] static std::optional<packed_key>
+    count_unlisted(keyspace& of, std::string_view key, const record_outline& record,
+                   const expiry_store& moments, bytes& flat);
     static void list_counted(keyspace& of, std::span<const packed_key> keys);
     // The cold part of that keyspace, which gets one if need be.
     [[nodiscard]] static cold_keys& of_state(keyspace& state);
@@ -279,8 +285,11 @@ private:
     void pack(keyspace& of, const std::string& key, const object_weight& of_objects,
               std::uint8_t marks, batch& into);
     // The flat form of a key that is about to be cold, counted in the tables. Nothing if it has none.
-    [[nodiscard]] std::optional<bytes> encode_counted(const map_store& fields,
+    template <class Map>
+    [[nodiscard]] std::optional<bytes> encode_counted(const Map& fields,
                                                       const expiry_store& moments);
+    void count_loaded(keyspace& of, packed_key& one, const object_weight& weight,
+                      std::size_t objects);
     [[nodiscard]] std::uint64_t pack_flat(const std::string& key, batch& into);
     static void flush(keyspace& of, batch& packed);
 

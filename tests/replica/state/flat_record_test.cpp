@@ -1,6 +1,7 @@
 // Records that simulated members write are flattened, and must come back as they were.
 #include "include/weft/weft.hpp"
 #include "replica/state/flat/limits.hpp"
+#include "replica/state/flat/record_outline.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/state_image.hpp"
 #include "simulator/simulation.hpp"
@@ -127,6 +128,43 @@ void compare_views(const keyspace& trees, const keyspace& flat,
     BOOST_REQUIRE(fields == 0 && !got.find("f") && !got.find("z"));
 }
 
+// An outline must give the bytes and the weight that the tree has given. Counts the records that it took.
+void compare_outlines(const std::vector<bytes>& image, const keyspace& flattened, std::size_t& maps,
+                      std::size_t& documents) {
+    record_outline outline;
+    expiry_store moments;
+    std::string key;
+    bool is_taken = false;
+    auto compare = [&] {
+        const flat_record* wanted = flat_part(flattened).records().find(child_ref{key, {}});
+        if (!is_taken || wanted == nullptr) return;
+        outline.finish();
+        flat_tables tables = flat_part(flattened).tables();
+        flat_tables::numbering numbers(tables);
+        const std::optional<bytes> got = encode_flat(outline.top(), moments, numbers);
+        BOOST_REQUIRE(got && std::ranges::equal(*got, wanted->content()));
+        if (moments.empty()) BOOST_REQUIRE(outline.weight().state_bytes == wanted->state_bytes());
+        ++(outline.has(type_kind::remove_wins_map) ? documents : maps);
+    };
+    auto take = [&](image_part&& part) {
+        if (part.path.front() != key) {
+            compare();
+            outline.clear();
+            moments = {};
+            key = part.path.front();
+            is_taken = true;
+        }
+        if (part.type.kind == type_kind::expiry) {
+            moments = part.fragment.as<expiry_store>();
+        } else {
+            is_taken = is_taken && outline.add(part.path, part.type, part.fragment);
+        }
+        return result<void>();
+    };
+    for (const bytes& chunk : image) read_image_chunk(chunk, take).value();
+    compare();
+}
+
 struct two_members {
     sim::simulation world{{}};
     sim::host& a = world.add({.name = "a"});
@@ -156,6 +194,8 @@ BOOST_FIXTURE_TEST_SUITE(flat_records, two_members)
 BOOST_AUTO_TEST_CASE(seeded_records_of_all_types_come_back_the_same) {
     constexpr std::uint64_t records_at_once = 1'000;
     std::size_t flat = 0;
+    std::size_t outlined_maps = 0;
+    std::size_t outlined_documents = 0;
     std::set<cell_form> forms;
     for (std::uint64_t seed = 1; flat < 10'000; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
@@ -193,6 +233,15 @@ BOOST_AUTO_TEST_CASE(seeded_records_of_all_types_come_back_the_same) {
         BOOST_REQUIRE_EQUAL(state.state_bytes(), tree.state_bytes());
         BOOST_REQUIRE_EQUAL(back.state_bytes(), tree.state_bytes());
 
+        compare_outlines(image, state, outlined_maps, outlined_documents);
+        keyspace loaded;
+        const auto load = part_loader(loaded, {std::make_shared<key_cache>(0)});
+        for (const bytes& chunk : image) read_image_chunk(chunk, load).value();
+        loaded.check_invariants();
+        BOOST_REQUIRE(image_of(loaded) == image && loaded.digest() == tree.digest());
+        BOOST_REQUIRE(loaded.state_bytes() == tree.state_bytes() &&
+                      loaded.objects() == tree.objects());
+
         const flat_keys& records = flat_part(state);
         for (const auto& one : records.records()) compare_views(tree, state, {one.key.name()});
         BOOST_REQUIRE_GT(records.records().size(), records_at_once * 9 / 10);
@@ -202,6 +251,7 @@ BOOST_AUTO_TEST_CASE(seeded_records_of_all_types_come_back_the_same) {
         }
     }
     BOOST_TEST(forms.size() == 5U);
+    BOOST_TEST(std::min(outlined_maps, outlined_documents) > 1'000U);
 }
 
 BOOST_AUTO_TEST_CASE(concurrent_writes_keep_a_record_in_the_tree_until_they_are_settled) {
