@@ -24,6 +24,7 @@ ASAN = {
         node_answers node_access node_presence node_redis node_redis_clients node_redis_answers node_export node_text
         node_values node_tool_edits node_sql node_terminal node_editors node_embedded
         node_service_example command_list c python
+        node_page_safety node_page_truth
         node_tree node_exhaustion node_loopback python_example examples tutorial""",
 }
 WITHOUT_ASAN = {

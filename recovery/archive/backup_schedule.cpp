@@ -22,9 +22,85 @@ constexpr std::int64_t polls_an_interval = 20;
 constexpr std::int64_t polls_between_members = 2; // so each one leaves time to those before it
 constexpr std::int64_t missed_ms_min = 60'000; // by so much a backup is overdue before it is late
 constexpr std::int64_t first_start_ms = 2'000;
+constexpr std::int64_t watch_intervals = 3; // of the archive, between two looks without a schedule
 constexpr std::int64_t close_poll_ms = 50;
 constexpr std::int64_t a_day_ms = 86'400'000;
 constexpr std::int64_t ahead_ms_max = 300'000; // of the clock that dated a backup
+
+struct known_backup {
+    std::uint64_t made_ms = 0; // by the clock of its member; 0 if it cannot be read
+    bool has_state = false;
+    std::optional<instant> appeared; // nothing if it was there at the first poll
+};
+using known_backups = std::map<std::string, known_backup>;
+
+result<known_backups> backups_in(object_store& store, const known_backups& known) {
+    known_backups out;
+    auto names = store.list(backups_prefix);
+    bool nothing = !names && names.error().code == errc::not_found;
+    if (nothing) return out; // the first one begins the archive
+    if (!names) return fail(names.error());
+    for (const stored_object& one : *names) {
+        auto before = known.find(one.name);
+        if (before != known.end()) {
+            out.insert(*before);
+            continue;
+        }
+        auto foreign = is_foreign(store, one.name);
+        if (!foreign) return fail(foreign.error());
+        auto content = *foreign ? bytes() : store.get(one.name, 0, one.size_bytes);
+        if (!content && is_transient(content.error())) return fail(content.error());
+        auto manifest = content ? decode_manifest(*content) : fail(content.error());
+        known_backup& fresh = out[one.name];
+        if (manifest) fresh = {manifest->made_ms, manifest->state.has_value(), {}};
+    }
+    return out;
+}
+
+// 0 if there is none whose time can be believed.
+std::uint64_t newest_ms_of(const known_backups& all, std::uint64_t now_ms) {
+    std::uint64_t out = 0;
+    for (const auto& [name, one] : all) {
+        if (one.made_ms <= now_ms + ahead_ms_max) out = std::max(out, one.made_ms);
+    }
+    return out;
+}
+
+// Without a schedule, a member learns from the archive of the backups that others make there.
+class backup_watch : public std::enable_shared_from_this<backup_watch> {
+public:
+    explicit backup_watch(const std::shared_ptr<engine_port>& from)
+        : archive_(from, from->options().archive.url, from->options().archive.store) {}
+
+    void begin(engine_port& engine) {
+        timer_ = engine.run().make_timer([weak = weak_from_this()] {
+            if (auto self = weak.lock()) self->poll();
+        });
+        timer_->set(engine.now().after_ms(first_start_ms));
+    }
+
+private:
+    void poll() {
+        archive_.run<known_backups>(
+            [known = known_](repository& archive) { return backups_in(archive.store(), known); },
+            *this, &backup_watch::take);
+    }
+
+    // The archiver reports an archive that fails.
+    void take(engine_port& engine, const result<known_backups>& there) {
+        if (there) known_ = *there;
+        const std::uint64_t newest_ms = newest_ms_of(known_, engine.wall_ms());
+        if (newest_ms > engine.backups().value_or(backup_record()).newest_ms)
+            keep_backups(engine, {.newest_ms = newest_ms});
+        const std::int64_t interval_ms = engine.options().archive.interval_ms;
+        timer_->set(engine.now().after_ms(
+            std::clamp(watch_intervals * interval_ms, first_start_ms, poll_ms_max)));
+    }
+
+    archive_worker archive_;
+    std::unique_ptr<timer> timer_;
+    known_backups known_;
+};
 
 class regular_backups : public std::enable_shared_from_this<regular_backups> {
 public:
@@ -53,12 +129,6 @@ public:
     }
 
 private:
-    struct known_backup {
-        std::uint64_t made_ms = 0; // by the clock of its member; 0 if it cannot be read
-        bool has_state = false;
-        std::optional<instant> appeared; // nothing if it was there at the first poll
-    };
-    using known_backups = std::map<std::string, known_backup>;
     struct listing {
         known_backups backups;
         verification_note verified;
@@ -114,10 +184,7 @@ private:
     void publish(engine_port& engine) {
         const std::uint64_t now_ms = engine.wall_ms();
         if (is_empty(engine)) data_since_ms_ = now_ms;
-        std::uint64_t newest_ms = 0;
-        for (const auto& [name, one] : known_) {
-            if (one.made_ms <= now_ms + ahead_ms_max) newest_ms = std::max(newest_ms, one.made_ms);
-        }
+        const std::uint64_t newest_ms = newest_ms_of(known_, now_ms);
         if (newest_ms != 0) record_.newest_ms = newest_ms; // a disk that is not mounted looks empty
         std::uint64_t since_ms = record_.newest_ms != 0 ? record_.newest_ms : data_since_ms_;
         if (newest_ms != 0) since_ms = now_ms - static_cast<std::uint64_t>(age_ms(engine, false));
@@ -173,29 +240,6 @@ private:
                 return listing{std::move(*backups), std::move(*note)};
             },
             *this, &regular_backups::decide);
-    }
-
-    static result<known_backups> backups_in(object_store& store, const known_backups& known) {
-        known_backups out;
-        auto names = store.list(backups_prefix);
-        bool nothing = !names && names.error().code == errc::not_found;
-        if (nothing) return out; // the first one begins the archive
-        if (!names) return fail(names.error());
-        for (const stored_object& one : *names) {
-            auto before = known.find(one.name);
-            if (before != known.end()) {
-                out.insert(*before);
-                continue;
-            }
-            auto foreign = is_foreign(store, one.name);
-            if (!foreign) return fail(foreign.error());
-            auto content = *foreign ? bytes() : store.get(one.name, 0, one.size_bytes);
-            if (!content && is_transient(content.error())) return fail(content.error());
-            auto manifest = content ? decode_manifest(*content) : fail(content.error());
-            known_backup& fresh = out[one.name];
-            if (manifest) fresh = {manifest->made_ms, manifest->state.has_value(), {}};
-        }
-        return out;
     }
 
     // The age of the newest backup. If it appeared while this process was watching, its maker's clock is
@@ -391,7 +435,10 @@ void back_up_regularly(const std::shared_ptr<engine_port>& engine) {
     if (engine->options().backups.every_ms == 0) {
         const std::uint64_t newest_ms = known_backup_ms(engine->files());
         if (newest_ms != 0) engine->set_backups({.newest_ms = newest_ms});
-        return;
+        if (engine->options().archive.url.empty() || engine->options().is_partial()) return;
+        auto watch = std::make_shared<backup_watch>(engine);
+        watch->begin(*engine);
+        return engine->keep(std::move(watch));
     }
     auto work = std::make_shared<regular_backups>(engine);
     work->begin();

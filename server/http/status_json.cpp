@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "crdt/json_array.hpp"
+#include "health/report.hpp"
 #include "server/http/archive_json.hpp"
 #include "server/http/device_json.hpp"
 #include "server/http/or_null.hpp"
@@ -371,6 +372,7 @@ json::object json_of(const replica_status& status) {
         {"only_here", json_of(status.only_here)},
         {"archive", status.archive ? json::value(json_of(*status.archive)) : nullptr},
         {"backup", status.backup ? json::value(json_of(*status.backup)) : nullptr},
+        {"backup_failure", text_or_null(backup_failure(status))},
         {"backups", status.backups ? json::value(json_of(*status.backups)) : nullptr},
         {"links", json_of(status.links)},
         {"peers", std::move(peers)},

@@ -26,10 +26,13 @@ function cell(content) {
 
 function show({columns, rows, notes}) {
     const table = byId("answer");
+    // `select *` has the whole record as its second column, which would push the fields out of view.
+    const order = [...columns.keys()].sort((one, other) => (columns[one] === "json") - (columns[other] === "json"));
     const isNumber = at => rows.length > 0 && rows.every(row => row[at] === null || row[at] instanceof Numeral);
-    table.tHead.replaceChildren(make("tr", {}, ...columns.map((one, at) =>
-        make("th", {scope: "col", className: isNumber(at) ? "number" : ""}, make("bdi", {}, name(one))))));
-    table.tBodies[0].replaceChildren(...rows.slice(0, rows_shown).map(row => make("tr", {}, ...row.map(cell))));
+    table.tHead.replaceChildren(make("tr", {}, ...order.map(at =>
+        make("th", {scope: "col", className: isNumber(at) ? "number" : ""}, make("bdi", {}, name(columns[at]))))));
+    table.tBodies[0].replaceChildren(...rows.slice(0, rows_shown).map(row =>
+        make("tr", {}, ...order.map(at => cell(row[at])))));
     table.hidden = false;
     const size = count(rows.length, "row") + (rows.length > rows_shown ? `, the first ${rows_shown} are shown` : "");
     say(byId("ask-state"), [size, ...notes.map(note => name(note))].join(". ") + ".");

@@ -1,10 +1,9 @@
 // Conflicts that wait for a person: their values side by side, and a button to keep one.
-import {byId, keep, keepTerms, make, say} from "./elements.js";
+import {byId, isSteady, keep, keepTerms, make, say} from "./elements.js";
 import {Silence, pathTo, read, readText, tolerate, untilAnswered} from "./request.js";
 import {count, duration, json, moment, name, parseExactly, readable, stampTime, whole} from "./wording.js";
 
 const settled_max = 10;         // settled conflicts that stay on the page, with their outcome
-const steady_ms = 700;          // a click is final, so it counts only if the conflict was unchanged so long
 const settling_ms = 30_000;
 const record_ms = 5_000;
 const short_letters = 40;       // values up to there stand side by side on a phone, too
@@ -43,11 +42,20 @@ function showValue(into, sibling, one) {
         [marks && !isShared(line) ? make("mark", {}, line) : line, at < lines.length - 1 ? "\n" : ""]));
 }
 
-async function settle(card, how, button) {
-    if (!card.conflict) return; // it is settled, and about to say so
+// A card that has moved may have taken the place of what a person was pointing at.
+const layout = new ResizeObserver(() => {
+    for (const card of byId("conflicts-list").children) {
+        if (card.top !== card.offsetTop) Object.assign(card, {top: card.offsetTop, movedAt: performance.now()});
+    }
+});
+for (const id of ["silence", "overview", "conflicts"]) layout.observe(byId(id));
+
+// `clicks` counts the pointer's clicks in a row, and is 0 for the keyboard.
+async function settle(card, how, button, clicks) {
+    if (!card.conflict || button.ariaDisabled || clicks > 1) return;
     const problem = card.querySelector(".problem");
-    if (performance.now() - card.changedAt < steady_ms)
-        return say(problem, "This conflict has changed just now. Look again.");
+    if (!isSteady(card.changedAt)) return say(problem, "This conflict has changed just now. Look again.");
+    if (clicks > 0 && !isSteady(card.movedAt)) return say(problem, "This conflict has moved just now. Look again.");
     say(problem, "");
     button.ariaDisabled = "true";
     const {id, key} = card.conflict;
@@ -65,9 +73,9 @@ async function settle(card, how, button) {
 }
 
 function newSibling(card) {
-    const button = make("button", {type: "button"});
+    const button = make("button", {type: "button", className: "writing"});
     const column = make("li", {}, make("pre", {dir: "auto"}), make("p", {className: "quiet"}), button);
-    button.onclick = () => button.ariaDisabled || settle(card, {take: column.number}, button);
+    button.onclick = event => settle(card, {take: column.number}, button, event.detail);
     return column;
 }
 
@@ -91,12 +99,14 @@ function fillSibling(column, sibling, one) {
 function boundForm(card) {
     const input = make("input", {required: true, autocomplete: "off"});
     const button = make("button", {}, "Write this");
-    const form = make("form", {}, make("label", {}, "Another value ", input), button);
-    form.onsubmit = event => {
+    const form = make("form", {className: "writing"}, make("label", {}, "Another value ", input), button);
+    // The key Enter in the field clicks the button, too.
+    button.onclick = event => {
         event.preventDefault();
+        if (!form.reportValidity()) return;
         const isText = card.conflict.siblings.some(sibling => typeof sibling.value === "string");
         try {
-            settle(card, {value: isText ? input.value : parseExactly(input.value)}, button);
+            settle(card, {value: isText ? input.value : parseExactly(input.value)}, button, event.detail);
         } catch {
             say(card.querySelector(".problem"), "That is no number.");
         }
@@ -111,14 +121,20 @@ function newCard(one) {
     return card;
 }
 
+export function showAges() {
+    for (const card of byId("conflicts-list").children) {
+        if (card.conflict) say(card.querySelector("small"), `waits for ${duration(performance.now() - card.openedAt)}`);
+    }
+}
+
 function fillCard(card, one) {
-    const [title, what, siblings] = card.children;
+    const [, what, siblings] = card.children;
     const changed = card.conflict?.id !== one.id;
     card.conflict = one;
-    say(title.lastChild, `waits for ${duration(one.age_ms)}`);
+    card.openedAt = performance.now() - one.age_ms;
     if (one.field) showRecord(card.lastChild, one);
     if (!changed) return;
-    card.changedAt = performance.now();
+    card.changedAt = card.movedAt = performance.now();
     say(what, consequence(one));
     const isShort = one.siblings.every(({value}) => json(value ?? null).length < short_letters);
     siblings.className = isShort ? "short" : "";
@@ -212,6 +228,7 @@ export async function look() {
         list.append(card);
     }
     for (const card of [...list.querySelectorAll(".settled")].slice(0, -settled_max)) card.remove();
+    showAges();
     byId("conflicts-more").hidden = next === null;
     byId("who").hidden = conflicts.length === 0;
     say(byId("conflicts-state"), conflicts.length > 0 ? "" : "None waits for a person.");

@@ -1,136 +1,161 @@
 // A dialog in which a person changes one object. What others write meanwhile is told, and never replaced unseen.
 import {breakable, byId, make, say} from "./elements.js";
 import {partOf} from "./parts.js";
-import {Refusal, Silence, read, readText, untilAnswered} from "./request.js";
+import {Refusal, Silence, read, readText} from "./request.js";
 import {name, parseExactly, writtenWords} from "./wording.js";
 
-const steady_ms = 700; // saving is refused until a person has had so long to see the value that it replaces
 const saving_ms = 30_000;
 
 const dialog = byId("editor");
-let object = null; // the object being edited, as it was last seen
-let part = null;
-let changedAt = -Infinity;
-let opened = null; // the promise that `part` is made
+// What is open: the `object` and its `exported` form as they were last seen, its `part`, and the promise that this is
+// `made`. Null once the dialog is closed, so that a step which is still under way writes nothing.
+let current = null;
 
 // A list of objects calls a document a map, and an export does not.
 const kindOf = type => type === "remove_wins_map" ? "map" : type;
-const isSame = one => one.key === object.key && kindOf(one.type) === kindOf(object.type);
+const isLike = object => one => one.key === object.key && kindOf(one.type) === kindOf(object.type);
+const post = (path, content) =>
+    readText(path, {method: "POST", body: JSON.stringify(content), signal: AbortSignal.timeout(saving_ms)});
 
-async function readAgain(as = "") {
+// Undefined if the object is gone. The node gives all objects of one key in one page.
+async function readAgain(object, as = "") {
     const asked = new URLSearchParams({prefix: object.key, limit: 1, ...as ? {as} : {written: true}});
-    return parseExactly(await readText(`/v1/objects?${asked}`)).objects.find(isSame);
+    return parseExactly(await readText(`/v1/objects?${asked}`)).objects.find(isLike(object));
 }
 
 // Whether members wrote differently at the same time, and a person has to choose. A write would settle that unseen.
-async function hasConflict() {
-    const asked = new URLSearchParams({prefix: object.key, limit: 100});
-    const {conflicts} = await read(`/v1/conflicts?${asked}`);
-    return conflicts.some(one => one.key === object.key && one.type !== "bounded_counter"
+async function hasConflict({key}) {
+    const {conflicts} = await read(`/v1/conflicts?${new URLSearchParams({prefix: key, limit: 100})}`);
+    return conflicts.some(one => one.key === key && one.type !== "bounded_counter"
         && !["bound", "type_clash"].includes(one.kind));
 }
 
-function sendToConflicts() {
-    const link = make("a", {href: "#conflicts", onclick: () => dialog.close()}, "Choose under Conflicts");
-    show(null, "Members wrote different values here at the same time. ", link, " first.");
+function close() {
+    current = null;
+    dialog.close();
 }
 
-// There is nothing to save where there is no part.
-function show(wanted, ...content) {
-    part = wanted;
-    byId("editor-save").hidden = !part;
-    byId("editor-parts").replaceChildren(...content);
+function tell(words) {
+    say(byId("editor-problem"), words);
+    if (words) byId("editor-problem").scrollIntoView({block: "nearest"});
 }
 
-// Takes note of what is there now; `now` is undefined if the object is gone.
-function take(now) {
-    if (now?.error) return;
-    object = {...object, value: now?.value, written: now?.written};
-    if (part.follow(now?.value, now?.written?.member ? name(now.written.member) : "Somebody"))
-        changedAt = performance.now();
+function showProblem(error) {
+    if (error.status === 401)
+        return tell("Not saved: the node no longer takes your token. Copy what you typed, press Cancel, and sign in.");
+    tell(error instanceof Silence ? "The node did not answer: this may be saved or not." :
+        error instanceof Refusal ? `Not saved: ${error.message}` : error.message);
+}
+
+// Takes note of what is there now. While the object is gone, the fields stay as they were.
+async function take(edited, now) {
+    if (edited !== current || !edited.part || now?.error) return;
+    byId("editor-deleted").hidden = Boolean(now);
     say(byId("editor-written"), now ? writtenWords(now.written) : "It was deleted.");
+    if (!now || JSON.stringify(now) === JSON.stringify(edited.object)) return;
+    edited.object = now;
+    edited.part.follow(now.value, now.written?.member ? name(now.written.member) : "Somebody");
+    const exported = await readAgain(now, "exported");
+    if (exported && edited.object === now) edited.exported = exported;
 }
 
 // The objects that the page shows were read again.
 export async function follow(objects) {
-    if (!dialog.open) return;
-    const opening = opened;
-    await opening; // a part that is still being made gets the value from before this reading
-    if (opening !== opened) return;
-    if (!dialog.open || !part) return;
-    const mine = object;
-    const now = objects.find(isSame) ?? await readAgain();
-    if (mine.key === object.key && dialog.open && part) take(now);
+    const edited = current;
+    if (!edited) return;
+    await edited.made; // a part that is still being made gets the value from before this reading
+    await take(edited, objects.find(isLike(edited.object)) ?? await readAgain(edited.object));
 }
 
-export function edit(wanted) {
-    opened = open(wanted);
-    return opened;
-}
-
-async function open(wanted) {
-    object = wanted;
-    changedAt = -Infinity;
-    show(null);
+export function edit(object) {
+    current = {object};
+    byId("editor-save").hidden = byId("editor-deleted").hidden = true;
+    byId("editor-parts").replaceChildren();
     say(byId("editor-title"), ...breakable(name(object.key)), " ", make("small", {}, object.type));
     say(byId("editor-written"), writtenWords(object.written));
-    say(byId("editor-problem"), "");
+    tell("");
     dialog.showModal();
+    current.made = makePart(current).catch(showProblem);
+}
+
+async function makePart(edited) {
+    const {object} = edited;
+    const [waits, exported] = await Promise.all([hasConflict(object), readAgain(object, "exported")]);
+    if (edited !== current) return;
+    if (!exported) return tell("This was deleted just now.");
+    if (waits) {
+        const link = make("a", {href: "#conflicts", onclick: close}, "Choose under Conflicts");
+        return byId("editor-parts").append("Members wrote different values here at the same time. ", link, " first.");
+    }
+    edited.exported = exported;
+    edited.part = partOf(object.key, [], object.value, kindOf(object.type) === "map" ? exported : object);
+    byId("editor-parts").append(edited.part.element);
+    byId("editor-save").hidden = false;
+    edited.part.element.querySelector("input:enabled, textarea")?.focus();
+}
+
+// Leads the person to a question that is not answered yet. False if there is none.
+function showQuestion() {
+    const isDeleted = !byId("editor-deleted").hidden;
+    const question = isDeleted ? byId("editor-deleted") : dialog.querySelector(".news:not([hidden])");
+    if (!question) return false;
+    tell(isDeleted ? "Not saved: this was deleted meanwhile." :
+        "Not saved: somebody changed this meanwhile. Choose which value stays.");
+    question.scrollIntoView({block: "center"});
+    question.focus();
+    return true;
+}
+
+async function save(edited) {
+    const waits = await hasConflict(edited.object);
+    await take(edited, await readAgain(edited.object));
+    if (edited !== current || showQuestion()) return;
+    const {document} = edited.object;
+    const operations = edited.part.changes().map(one => ({...one, ...document && {document}}));
+    if (operations.length === 0) return close();
+    if (waits) return tell("Not saved: members wrote different values here. Choose under Conflicts first.");
     try {
-        const [waits, described] = await Promise.all([
-            hasConflict(), kindOf(object.type) === "map" && readAgain("exported")]);
-        if (object !== wanted || !dialog.open) return;
-        if (waits) return sendToConflicts();
-        const fresh = partOf(object.key, [], object.value, described || object);
-        show(fresh, fresh.element);
-        part.element.querySelector("input:enabled, textarea")?.focus();
+        await post("/v1/ops", operations);
+        if (edited === current) close();
     } catch (error) {
-        showProblem(error);
+        if (["outdated", "not_found"].includes(error.code)) await take(edited, await readAgain(edited.object));
+        if (edited === current && !showQuestion()) throw error;
     }
 }
 
-function showProblem(error) {
-    say(byId("editor-problem"), error instanceof Silence ? "The node did not answer: this may be saved or not." :
-        error instanceof Refusal ? `Not saved: ${error.message}` : error.message);
-}
-
-async function save() {
-    if (performance.now() - changedAt < steady_ms)
-        return say(byId("editor-problem"), "Somebody has changed this just now. Look again.");
-    const operations = part.changes();
-    if (operations.length === 0) return dialog.close();
-    if (await hasConflict())
-        return say(byId("editor-problem"), "Not saved: members wrote different values here. Choose under Conflicts first.");
-    try {
-        const body = JSON.stringify(object.document ? operations.map(one => ({...one, document: object.document})) : operations);
-        await readText("/v1/ops", {method: "POST", body, signal: AbortSignal.timeout(saving_ms)});
-        dialog.close();
-    } catch (error) {
-        if (error.code !== "outdated") throw error;
-        take(await readAgain());
-        say(byId("editor-problem"), "Not saved: somebody changed this meanwhile. Look again.");
+// An import writes the object with all its fields and their types. The person's changes wait for Save.
+async function revive(edited) {
+    let now = await readAgain(edited.object);
+    if (edited !== current) return;
+    if (!now) {
+        const {errors} = JSON.parse(await post("/v1/import", edited.exported));
+        now = await readAgain(edited.object);
+        if (errors?.length > 0 || !now) tell(`Not brought back whole: ${errors?.[0]?.detail ?? "it has expired."}`);
     }
+    if (now) byId("editor-save").focus();
+    await take(edited, now);
 }
 
-byId("editor-form").onsubmit = async event => {
+// One step that writes at a time.
+async function perform(step, button) {
+    const edited = current;
+    if (!edited?.part || edited.isBusy) return;
+    edited.isBusy = button.ariaDisabled = true;
+    tell("");
+    await step(edited).catch(error => edited === current && showProblem(error));
+    edited.isBusy = button.ariaDisabled = false;
+}
+
+byId("editor-form").onsubmit = event => {
     event.preventDefault();
-    const button = byId("editor-save");
-    if (!part || button.ariaDisabled) return;
-    button.ariaDisabled = "true";
-    say(byId("editor-problem"), "");
-    await save().catch(showProblem);
-    button.ariaDisabled = null;
+    perform(save, byId("editor-save"));
 };
-byId("editor-cancel").onclick = () => dialog.close();
+byId("editor-revive").onclick = event => perform(revive, event.target);
+byId("editor-cancel").onclick = close;
 // The key Escape closes at once only where nothing is lost.
 dialog.oncancel = event => {
-    if (!part?.touched()) return;
+    if (!current?.part?.touched() || !event.cancelable) return close();
     event.preventDefault();
-    say(byId("editor-problem"), "This is not saved yet. “Cancel” forgets it.");
+    tell("This is not saved yet. “Cancel” forgets it.");
 };
-
-// Nobody sees an editor whose token may only read, or at a member that takes no writes.
-export async function askForRights() {
-    const rights = await untilAnswered(() => read("/v1/rights"));
-    document.body.classList.toggle("writes", rights.writes === true);
-}
+addEventListener("beforeunload", event => current?.part?.touched() && event.preventDefault());

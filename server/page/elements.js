@@ -25,6 +25,10 @@ export function say(element, ...parts) {
 export const breakable = text => text.split(/(?<=[-:/,;=&?@_|}\]])(?=[^\s,}\]])|(?<=\.)(?=[^\s\d])/)
     .flatMap((part, at) => at > 0 ? [make("wbr"), part] : [part]);
 
+// A click that cannot be taken back counts only once a person has had the time to see what it is about.
+const steady_ms = 700;
+export const isSteady = since => performance.now() - since >= steady_ms;
+
 export const command = words => make("code", {}, words);
 
 // Makes the children of `parent` one for each item, in this order. A child stays as long as its item does, and with it

@@ -3,22 +3,25 @@ import {showAttachments} from "./attachments.js";
 import {edit, follow as followInEditor} from "./editor.js";
 import {breakable, byId, command, keep, make, say} from "./elements.js";
 import {show as showOutline} from "./outline.js";
-import {area, linesOf, read, readText, request, rest, tolerate, untilAnswered} from "./request.js";
+import {Refusal, area, linesOf, read, readText, request, rest, tolerate} from "./request.js";
 import {count, json, moment, name, parseExactly, readable, stampTime, whole} from "./wording.js";
 
 const page_size = 50;
 const short_letters = 60;        // a value up to there is shown whole at once
 const preview_letters = 300;     // of a longer one
+const key_letters = 120;         // a longer key is folded
 const watched_letters = 1 << 20; // after so much of changes to other keys, the page is read again anyway
 const typing_ms = 150;
 const pause_ms = 700;            // between two readings of a page that changes all the time
 const failed_pause_ms = 3000;
 const unwatched_pause_ms = 10_000; // where the token allows to read but not to watch
+const counting_share = 0.1;        // of the node's time, at most
 
-let prefix = "";
+let prefix = new URLSearchParams(location.search).get("prefix") ?? "";
 let pages = [{after: "", first: 1}]; // up to the one that is shown
 let page = null;                     // the last one that was read: its `path`, `text`, `objects`, and `next`
 let total = null;                    // objects with the prefix, if that is known
+let counted = {again: 0};            // for which `state` that holds, and from when on the node may count `again`
 let turn = 0;
 let watch = new AbortController();
 
@@ -30,12 +33,14 @@ const isShown = () => page?.path === wantedPath();
 
 // Narrow screens show the cells of a row below each other, and then only `role` says what they are.
 function row(object) {
-    const key = make("th", {scope: "row", role: "rowheader"}, make("bdi", {}, ...breakable(name(object.key))), " ",
-        make("small", {}, object.type));
-    const button = make("button", {type: "button", className: "edit", ariaLabel: `Edit ${name(object.key)}`}, "Edit");
+    const words = make("bdi", {}, ...breakable(name(object.key)));
+    const folded = object.key.length > key_letters && make("details", {className: "key"}, make("summary", {}, words));
+    const key = make("th", {scope: "row", role: "rowheader"}, folded || words, " ", make("small", {}, object.type));
+    const button = make("button", {type: "button", className: "edit writing", ariaLabel: `Edit ${name(object.key)}`},
+        "Edit");
     const element = make("tr", {role: "row"}, key, make("td", {role: "cell"}),
         make("td", {role: "cell"}, make("bdi"), " ", make("small")), make("td", {role: "cell"}, button));
-    button.onclick = () => edit(element.object).catch(showProblem);
+    button.onclick = () => edit(element.object);
     return element;
 }
 
@@ -98,8 +103,16 @@ function showState() {
     say(byId("keys-total"), last >= first && total >= last ? ` of ${count(total)}` : "");
     byId("keys-table").hidden = last < first;
     byId("pages").hidden = pages.length === 1 && page.next === null;
-    byId("previous").disabled = pages.length === 1;
-    byId("next").disabled = page.next === null;
+    byId("previous").ariaDisabled = pages.length === 1; // a button that is `disabled` loses the focus
+    byId("next").ariaDisabled = page.next === null;
+}
+
+// What was read for another prefix must not stay below a refusal.
+function showNothing() {
+    page = null;
+    say(byId("keys-total"), "");
+    byId("keys-table").hidden = byId("pages").hidden = true;
+    showOutline("", []);
 }
 
 const showProblem = tolerate(refusal => say(byId("keys-state"), refusal.message));
@@ -108,7 +121,11 @@ const showProblem = tolerate(refusal => say(byId("keys-state"), refusal.message)
 async function load() {
     const mine = ++turn;
     const path = wantedPath();
-    const text = await readText(path);
+    const text = await readText(path).catch(error => {
+        if (mine !== turn) return;
+        if (error instanceof Refusal) showNothing();
+        throw error;
+    });
     if (mine !== turn || isShown() && page.text === text) return;
     page = {path, text, ...parseExactly(text)};
     keep(byId("keys-table").tBodies[0], page.objects, object => `${object.type} ${object.key}`, row, fill);
@@ -117,13 +134,21 @@ async function load() {
     followInEditor(page.objects).catch(showProblem);
 }
 
-// `all` is what the node's status says, which costs nothing but knows no prefix. Without it the node has to count.
-export async function countObjects(all) {
-    if (prefix && all !== undefined) return;
-    const counted = prefix;
-    const found = all ?? (await read(`/v1/keys?${matches({count: true})}`)).count;
-    if (counted !== prefix || found === total) return;
-    total = found;
+// The node's status has the total of all keys. For a prefix the node has to count, whenever its state has changed.
+export async function countObjects(status) {
+    const state = status && `${status.digest} ${status.objects}`;
+    if (status && !prefix) {
+        total = status.objects;
+    } else if (!(state && state === counted.state) && performance.now() >= counted.again) {
+        const begun = performance.now();
+        const mine = counted = {again: Infinity};
+        try {
+            const {count: found} = await read(`/v1/keys?${matches({count: true})}`);
+            if (mine === counted) [total, mine.state] = [found, state];
+        } finally {
+            mine.again = begun + (performance.now() - begun) / counting_share;
+        }
+    }
     if (isShown()) showState();
 }
 
@@ -137,7 +162,7 @@ function beginning() {
 
 // Waits until a key on this page changes, or until so many others have changed that reading the page is cheaper.
 async function change(told) {
-    const onPage = key => key > pages.at(-1).after && (page.next === null || key <= page.next);
+    const onPage = key => key > pages.at(-1).after && (!page?.next || key <= page.next);
     let taken = 0;
     for await (const line of linesOf(told)) {
         taken += line.length;
@@ -180,17 +205,21 @@ function turnTo(wanted) {
 }
 
 let typing = 0;
+byId("prefix").value = prefix;
 byId("prefix").oninput = event => {
     clearTimeout(typing);
     typing = setTimeout(() => {
         prefix = event.target.value;
+        history.replaceState(null, "", `?${new URLSearchParams({...area && {area}, ...prefix && {prefix}})}`);
         total = null;
+        counted = {again: 0};
         turnTo([{after: "", first: 1}]);
-        if (prefix) untilAnswered(countObjects).catch(showProblem);
+        if (prefix) countObjects().catch(tolerate(() => {}));
     }, typing_ms);
 };
 byId("next").onclick = () => {
-    if (isShown()) turnTo([...pages, {after: page.next, first: pages.at(-1).first + page.objects.length}]);
+    if (isShown() && page.next !== null)
+        turnTo([...pages, {after: page.next, first: pages.at(-1).first + page.objects.length}]);
 };
 byId("previous").onclick = () => {
     if (pages.length > 1) turnTo(pages.slice(0, -1));

@@ -26,9 +26,10 @@ function fold(range) {
 
 function words({key, label, children, yielded}) {
     const notes = [children > 0 && count(children, "child", "children"), yielded && "its last move would close a cycle"];
+    const note = notes.filter(Boolean).join("; ");
     return [...label ? [make("bdi", {}, ...breakable(name(label))), " "] : [],
         make("bdi", {className: label ? "value quiet" : "value"}, ...breakable(name(key))),
-        ...notes.filter(Boolean).flatMap(note => [" ", make("small", {}, note)])];
+        ...note ? [" ", make("small", {}, note)] : []];
 }
 
 function folding(range) {

@@ -1,9 +1,18 @@
 // The first screen: is everything all right, and if not, what is to be done?
 import {breakable, byId, command, draw, keep, make, say} from "./elements.js";
 import * as rates from "./rates.js";
+import {area} from "./request.js";
 import {age, bytes, count, duration, name, nodeTimeIs} from "./wording.js";
 
 const link = (to, words) => make("a", {href: `#${to}`}, words);
+
+// The page shows the conflicts of one area only.
+function whereConflictsWait(status) {
+    const common = area ? make("a", {href: `${location.pathname}#conflicts`}, "Settle those of the common area") :
+        link("conflicts", "Settle them here");
+    return [...status?.conflicts_waiting > 0 ? [common, ". "] : [],
+        ...status?.areas.conflicts_waiting > 0 ? [link("areas", "See in which areas they wait"), "."] : []];
+}
 
 // What to do about a check that does not pass, where the node's own words do not say it.
 const remedies = {
@@ -17,16 +26,16 @@ const remedies = {
     archive: () => ["Writers go on, and the log is kept for it. Check the place, and the rights to write there."],
     backup: () => ["Check the place, then make one: ", command("weft backup URL"), "."],
     rpo: () => ["Check the archive and the links to other regions."],
-    conflicts: () => [link("conflicts", "Settle them here"), "."],
+    conflicts: whereConflictsWait,
     rules: () => ["Compare ", command("weft rules"), " here and there."],
     primary: () => ["Writes go on at every member. ", link("primary", "See who votes"), "."],
 };
 
-function problemOf([check, {status, output, observedValue, componentType}]) {
+function problemOf([check, {status, output, observedValue, componentType}], ofNode) {
     const waiting = count(observedValue ?? 0, "waits for a person", "wait for a person");
     return {
         level: componentType === "node" ? status : "warn", title: name(check),
-        text: check === "conflicts" ? waiting : output, remedy: remedies[check]?.() ?? [],
+        text: check === "conflicts" ? waiting : output, remedy: remedies[check]?.(ofNode) ?? [],
     };
 }
 
@@ -45,11 +54,7 @@ function problemsOf(status, health) {
     const bad = Object.entries(health.checks).map(([check, [one]]) => [check, one])
         .filter(([, one]) => one.status !== "pass");
     const isPeer = ([check]) => check.startsWith("peer:");
-    const problems = bad.filter(one => !isPeer(one)).map(problemOf);
-    if (status?.areas.conflicts_waiting > 0) {
-        problems.find(one => one.title === "conflicts")?.remedy
-            .push(" Some are in other areas: ", link("areas", "choose one"), ".");
-    }
+    const problems = bad.filter(one => !isPeer(one)).map(one => problemOf(one, status));
     const peers = bad.filter(isPeer);
     if (peers.length > 0) problems.push(problemOfPeers(peers));
     if (status?.unclaimed_counters > 0) {

@@ -3,13 +3,12 @@ import * as areas from "./areas.js";
 import "./ask.js";
 import * as conflicts from "./conflicts.js";
 import * as devices from "./devices.js";
-import {askForRights} from "./editor.js";
 import {byId, say} from "./elements.js";
 import * as keys from "./keys.js";
 import {membersOf, show as showMembers} from "./members.js";
 import {show as showOverview, showSilence} from "./overview.js";
 import * as presence from "./presence.js";
-import {Refusal, area, inArea, read, rest, tolerate} from "./request.js";
+import {Refusal, area, inArea, read, rest, tolerate, untilAnswered} from "./request.js";
 import {showArchive, showDisk, showPrimary} from "./roles.js";
 import {moment, name} from "./wording.js";
 
@@ -21,6 +20,7 @@ let answered = new Date();
 
 // `problem` is why there was no answer, null if there was one.
 function showContact(problem) {
+    if (problem?.status === 401) return;
     document.body.classList.toggle("silent", problem !== null);
     say(byId("contact-text"), problem ? "no answer" : "live");
     const banner = byId("silence");
@@ -43,6 +43,7 @@ let shownFor = null;
 
 // Conflicts follow from the state and the rules, so they are asked for when one of these has changed.
 async function lookAtConflicts(status) {
+    conflicts.showAges();
     const now = status ? `${status.digest} ${status.rules_version}` : null;
     if (status && now === shownFor) return;
     await conflicts.look();
@@ -83,7 +84,7 @@ function show({status, cluster, primary, health, refused}) {
 // An area has a status of its own, with its count of objects and its digest.
 async function showArea(ofNode) {
     const status = area && ofNode ? await read(inArea("/v1/status")) : ofNode;
-    keys.countObjects(status?.objects).catch(tolerate(() => {}));
+    keys.countObjects(status).catch(tolerate(() => {}));
     await lookAtConflicts(status);
 }
 
@@ -103,6 +104,12 @@ async function follow() {
         }
         await rest(pause_ms);
     }
+}
+
+// Nobody sees a button for writing whose token may only read, or at a member that takes no writes.
+async function askForRights() {
+    const {writes} = await untilAnswered(() => read("/v1/rights"));
+    document.body.classList.toggle("writes", writes);
 }
 
 askForRights().catch(tolerate(() => {}));

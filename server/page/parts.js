@@ -4,104 +4,14 @@
 //   element     what is shown
 //   changes()   the operations that it asks for, none if nothing was changed. Throws where that cannot be written
 //   touched()   whether a person has changed something
-//   follow(now, who)   takes what is there now, undefined for nothing. What a person has begun stays. Where the next
-//                      changes() would replace what came meanwhile, the part says so, and this gives true
+//   follow(now, who)   takes what is there now, undefined for nothing. What a person has begun stays. Where saving
+//                      would replace what came meanwhile, the part shows an element `.news` until the person has chosen
 import {keep, make, say} from "./elements.js";
-import {dateIn, isPlain, json, name, parseExactly} from "./wording.js";
+import {expecting, operation, preview, same, valuePart} from "./value.js";
+import {json, name, parseExactly} from "./wording.js";
 
-const short_letters = 60;     // a text up to there has a field of one line
-const preview_letters = 300;
-const members_max = 200;      // of a set, that are shown to be taken out
-const same = (one, other) => json(one ?? null) === json(other ?? null) && (one === undefined) === (other === undefined);
-
-// The same place for all operations of a part. `field` is missing for a whole object.
-const operation = (place, what) => ({op: what, ...place});
-const expecting = (place, value) => ({...operation(place, "expect"), ...value !== undefined && {value}});
-
-function parsed(text) {
-    try {
-        return parseExactly(text);
-    } catch {
-        throw new Error(`${json(text)} is no number and no JSON. Choose “text” to keep it as it is.`);
-    }
-}
-
-// Says what came meanwhile, and offers to take it.
-function news(take) {
-    const words = make("span");
-    const button = make("button", {type: "button", onclick: take}, "Take that");
-    const element = make("p", {className: "news", role: "alert", hidden: true}, words, " ", button);
-    return {
-        element,
-        show(value, who) {
-            element.hidden = false;
-            button.hidden = value === undefined;
-            say(words, value === undefined ? "This was deleted meanwhile. Saving writes it again." :
-                `${who} wrote ${json(value).slice(0, preview_letters)} meanwhile. Saving replaces that.`);
-        },
-        hide() {
-            element.hidden = true;
-        },
-    };
-}
-
-// A text, a number, or any JSON.
-function valuePart(label, place, value, type = "register") {
-    const isMany = type === "mv_register"; // it is read as the array of what was written concurrently
-    const onlyText = type === "text";
-    const inside = all => isMany && Array.isArray(all) ? all[0] : all;
-    let base = value;
-    let input = null;
-    const kind = make("select", {ariaLabel: `${label}: kind of value`, hidden: onlyText},
-        make("option", {value: "text"}, "text"), make("option", {value: "json"}, "number, JSON"));
-    const field = make("div", {className: "value-field"});
-    const date = make("div", {className: "quiet"}); // of a timestamp, as it is stored
-
-    function fill(text) {
-        const long = onlyText || text.length > short_letters || text.includes("\n");
-        input = make(long ? "textarea" : "input", {
-            value: text, ariaLabel: label, autocomplete: "off", autocapitalize: "off", spellcheck: false, dir: "auto",
-        });
-        if (long) input.rows = Math.min(14, Math.max(3, text.split("\n").length, Math.ceil(text.length / 70)));
-        input.start = `${kind.value} ${input.value}`;
-        field.replaceChildren(input, kind);
-    }
-    function begin() {
-        const now = inside(base);
-        const asText = onlyText || typeof now === "string" && isPlain(now);
-        kind.value = asText ? "text" : "json";
-        fill(asText ? now ?? "" : now === undefined ? "" : json(now, dateIn(now) ? 0 : 2));
-        say(date, dateIn(now) ?? "");
-        told.hide();
-    }
-    const touched = () => `${kind.value} ${input.value}` !== input.start;
-    const told = news(begin);
-    kind.onchange = () => {
-        const {start, value: text} = input;
-        fill(kind.value === "json" ? json(text) : text);
-        input.start = start;
-        input.focus();
-    };
-    begin();
-    return {
-        element: make("div", {}, field, date, told.element),
-        touched,
-        changes() {
-            if (!touched()) return [];
-            const wanted = kind.value === "text" ? input.value : parsed(input.value);
-            if (same(wanted, inside(base))) return [];
-            return [expecting(place, base), {...operation(place, "set"), value: wanted}];
-        },
-        follow(now, who) {
-            if (same(now, base)) return false;
-            const tells = touched() || now === undefined;
-            base = now;
-            if (tells) told.show(inside(now), who);
-            else begin();
-            return tells;
-        },
-    };
-}
+const members_max = 200; // of a set, that are shown to be taken out
+const fieldOf = (map, field) => map && Object.hasOwn(map, field) ? map[field] : undefined;
 
 function flagPart(label, place, value) {
     let base = value;
@@ -223,8 +133,8 @@ function setPart(label, place, value, type) {
     };
 }
 
-// A field that is not there yet.
-function newField(key, path) {
+// A field that is not in `map` yet.
+function newField(key, path, map) {
     const input = make("input", {ariaLabel: "Name of the new field", placeholder: "New field", autocomplete: "off",
         autocapitalize: "off", spellcheck: false});
     const value = valuePart("Value of the new field", {}, "");
@@ -234,29 +144,35 @@ function newField(key, path) {
         changes() {
             if (input.value === "" && !value.touched()) return [];
             if (input.value === "") throw new Error("The new field needs a name.");
+            const there = fieldOf(map, input.value);
+            if (there !== undefined)
+                throw new Error(`The field ${name(input.value)} exists already, and holds ${preview(there)}.`);
             const place = {key, field: [...path, input.value]};
             const [, {value: wanted} = {value: ""}] = value.changes();
             return [expecting(place), {...operation(place, "put"), value: wanted}];
         },
-        follow() {},
+        follow(now) {
+            map = now;
+        },
     };
 }
 
 // A record, or a map in it. `fields` say of which type each is; `value` is what they hold.
 function mapPart(key, path, value, fields) {
     const names = fields.map(one => one.field);
-    const parts = fields.filter((one, at) => names.indexOf(one.field) === at).map(one => {
-        const part = partOf(key, [...path, one.field], value?.[one.field], one);
-        return {...part, field: one.field, element: make("div", {className: "field"},
+    const isPlace = field => path.length === 0 && field === "_place"; // in a tree of records, which only a move writes
+    const parts = fields.filter((one, at) => names.indexOf(one.field) === at && !isPlace(one.field)).map(one => {
+        const part = partOf(key, [...path, one.field], fieldOf(value, one.field), one);
+        const follow = (now, who) => part.follow(fieldOf(now, one.field), who);
+        return {...part, follow, element: make("div", {className: "field"},
             make("bdi", {}, name(one.field)), part.element)};
     });
-    const all = [...parts, newField(key, path)];
+    const all = [...parts, newField(key, path, value)];
     return {
         element: make("div", {className: "fields"}, ...all.map(part => part.element)),
         touched: () => all.some(part => part.touched()),
         changes: () => all.flatMap(part => part.changes()),
-        follow: (now, who) => parts.map(part =>
-            part.follow(now && Object.hasOwn(now, part.field) ? now[part.field] : undefined, who)).includes(true),
+        follow: (now, who) => all.forEach(part => part.follow(now, who)),
     };
 }
 

@@ -1,4 +1,5 @@
-// Requests to the node that served this page. Where it wants a token, they wait until a person has given one.
+// Requests to the node that served this page. Where it wants a token, all are refused until a person has given one.
+// That loads the page anew, so nothing of the old token stays, and none of its writes is sent.
 import {byId, say} from "./elements.js";
 
 // The node answered, and said no.
@@ -25,28 +26,25 @@ export const tolerate = showRefusal => error => {
 
 const patience_ms = 5000;
 const retry_ms = 3000;
-let token = sessionStorage.getItem("token");
-let admission = null;
+const token = sessionStorage.getItem("token");
+let signedOut = null; // the refusal, once the node has asked for another token
 
 // The area whose keys and conflicts the page shows; empty for the common one. Choosing another loads the page anew.
 export const area = new URLSearchParams(location.search).get("area") ?? "";
-const of_an_area = /^\/v1\/(audit|conflicts|keys|objects|ops|sql|tree|watch)(?![a-z])/;
+const of_an_area = /^\/v1\/(audit|conflicts|import|keys|objects|ops|sql|tree|watch)(?![a-z])/;
 export const inArea = path => area ? `${path}${path.includes("?") ? "&" : "?"}${new URLSearchParams({area})}` : path;
 
 // The answer of the node, if it is a good one. `how` is that of fetch. Throws a Refusal or Silence, as all here do.
 export async function request(path, how = {}) {
-    for (;;) {
-        const used = token;
-        const answer = await orSilence(fetch(of_an_area.test(path) ? inArea(path) : path, {
-            cache: "no-store", signal: AbortSignal.timeout(patience_ms), ...how,
-            headers: used === null ? {} : {Authorization: `Bearer ${used}`},
-        }));
-        if (answer.status !== 401) closeAdmission();
-        if (answer.ok) return answer;
-        const error = await answer.json().then(body => body.error, () => null);
-        if (answer.status !== 401) throw new Refusal(answer.status, error);
-        if (used === token) await admitted(used === null ? error?.detail ?? "" : `The node refuses this token: ${error?.detail ?? ""}`);
-    }
+    if (signedOut) throw signedOut;
+    const answer = await orSilence(fetch(of_an_area.test(path) ? inArea(path) : path, {
+        cache: "no-store", signal: AbortSignal.timeout(patience_ms), ...how,
+        headers: token === null ? {} : {Authorization: `Bearer ${token}`},
+    }));
+    if (answer.ok) return answer;
+    const refusal = new Refusal(answer.status, await answer.json().then(body => body.error, () => null));
+    if (answer.status === 401) signOut(refusal);
+    throw refusal;
 }
 
 export const readText = async (path, how) => orSilence((await request(path, how)).text());
@@ -89,33 +87,21 @@ export async function untilAnswered(ask) {
     }
 }
 
-function closeAdmission() {
-    byId("admission").hidden = true;
-    byId("forget").hidden = token === null;
-    document.querySelector("main").hidden = false;
+function signOut(refusal) {
+    signedOut = refusal;
+    say(byId("admission-why"), token === null ? refusal.message : `The node refuses this token: ${refusal.message}`);
+    document.querySelector("main").hidden = byId("contact").hidden = byId("silence").hidden = true;
+    document.title = "Sign in · weft";
+    byId("admission").hidden = false;
+    byId("token").focus();
 }
 
-// Until a token was given; all requests wait for the same one.
-function admitted(why) {
-    admission ??= new Promise(done => {
-        const form = byId("admission");
-        say(byId("admission-why"), why);
-        form.hidden = false;
-        document.querySelector("main").hidden = true;
-        byId("token").focus();
-        form.onsubmit = event => {
-            event.preventDefault();
-            token = byId("token").value;
-            byId("token").value = "";
-            say(byId("admission-why"), "");
-            sessionStorage.setItem("token", token);
-            admission = null;
-            done();
-        };
-    });
-    return admission;
-}
-
+byId("admission").onsubmit = event => {
+    event.preventDefault();
+    sessionStorage.setItem("token", byId("token").value.trim());
+    location.reload();
+};
+byId("forget").hidden = token === null;
 byId("forget").onclick = () => {
     sessionStorage.removeItem("token");
     location.reload();

@@ -29,13 +29,6 @@ export function showPrimary(now) {
     ] : []);
 }
 
-function backupWords(backup) {
-    if (!backup) return "none since this node started";
-    if (backup.error) return `${name(backup.name)} failed: ${backup.error}`;
-    if (backup.under_way) return `${backup.doing}: ${bytes(backup.done_bytes)} of ${bytes(backup.all_bytes)}`;
-    return make("span", {}, `${name(backup.name)}, ${backup.kind}, `, timeOf(backup.ended));
-}
-
 function cacheTerms(cache) {
     const words = reason => reason.replaceAll("_", " ");
     const {bytes: all = 0, by_reason = {}, largest = []} = cache?.unpackable ?? {};
@@ -67,13 +60,19 @@ export function showDisk(status, health) {
 }
 
 function newestWords(backups) {
-    if (!backups) return undefined;
-    const {newest, late} = backups;
+    const {newest, late} = backups ?? {};
     if (!newest) return late ? "none, and one is overdue" : "none yet";
     return make("span", {}, timeOf(newest), `, ${age(new Date(newest))} ago`, late ? ": the next one is overdue" : "");
 }
 
-export function showArchive({archive, backup, backups, rpo, only_here}) {
+// `backup` is the last attempt of this process. A schedule can fail before it makes one.
+function failureWords({backup, backups, backup_failure}) {
+    const ended = !backups?.error && backup?.ended;
+    return backup_failure && make("span", {}, ...ended ? [timeOf(ended), ": "] : [], backup_failure);
+}
+
+export function showArchive(status) {
+    const {archive, backup, backups, rpo, only_here} = status;
     const [, words, list] = byId("archive").children;
     if (archive) say(words, "");
     else say(words, "There is no archive: what is deleted by mistake, or lost with all machines, cannot be brought ",
@@ -84,9 +83,9 @@ export function showArchive({archive, backup, backups, rpo, only_here}) {
         ["Complete until", until && make("span", {}, timeOf(until), `, ${age(new Date(until))} ago`)],
         ["Waits to be copied", archive && amount(archive.waiting)],
         ["Fails", archive?.error],
-        ["Last backup", backups && !backup ? undefined : backupWords(backup)],
-        ["Newest backup", newestWords(backups)],
-        ["Backups fail", backups?.error],
+        ["Last backup", newestWords(backups)],
+        ["Under way", backup?.under_way && `${backup.doing}: ${bytes(backup.done_bytes)} of ${bytes(backup.all_bytes)}`],
+        ["Backup failed", failureWords(status)],
         ["Verified", backups?.verified && make("span", {}, timeOf(backups.verified), `: ${backups.damage ?? "good"}`)],
         ["RPO", rpo && `${rpo.missed ? "misses" : "within"} its target of ${rpo.target_s} s`],
         ["Only on this machine", amount(only_here)],

@@ -55,7 +55,7 @@ class Browser:
         self.session = ""
         flags = [*FLAGS, f"--user-data-dir={self.profile}", *["--no-sandbox"] * (os.geteuid() == 0)]
         made = self.call("POST", "/session", {"capabilities": {"alwaysMatch": {
-            "goog:loggingPrefs": {"browser": "ALL"},
+            "goog:loggingPrefs": {"browser": "ALL"}, "acceptInsecureCerts": True,
             "goog:chromeOptions": {"binary": programs["chromium"], "args": flags}}}})
         self.session = f"/session/{made['sessionId']}"
 
@@ -85,9 +85,9 @@ class Browser:
     def devtools(self, command, **parameters):
         return self.call("POST", "/goog/cdp/execute", {"cmd": command, "params": parameters})
 
-    def open(self, url, width=1280, **media):
+    def open(self, url, width=1280, height=900, **media):
         """`media` is what the system prefers, as prefers_color_scheme="dark"."""
-        self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=900, deviceScaleFactor=1,
+        self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1,
                       mobile=width < 500)
         features = [{"name": name.replace("_", "-"), "value": value} for name, value in media.items()]
         self.devtools("Emulation.setEmulatedMedia", features=features)
@@ -274,6 +274,40 @@ class Page(Case):
         """Waits for a conflict, and until it takes clicks: one that has just appeared does not."""
         self.reads("#conflicts", *words)
         time.sleep(STEADY_S)
+
+    def keeps(self, selector, text=""):
+        """Clicks a button of a conflict, and again if the page says that its layout has just changed."""
+        def is_taken():
+            self.browser.click(selector, text)
+            if "Look again" not in self.browser.text("#conflicts"):
+                return True
+            time.sleep(STEADY_S)
+            return False
+        eventually("a click that counts", is_taken)
+
+    def edit(self, key):
+        self.browser.click(f'button[aria-label="Edit {key}"]')
+        self.browser.element("#editor-save")
+
+    def save(self):
+        self.browser.click("#editor-save")
+        eventually("saved", lambda: not self.browser.text("#editor"))
+
+    def apart(self, *keys):
+        """Two nodes that wrote different values while they could not hear each other."""
+        a = self.node("berlin", "--region", "eu")
+        b = self.node("oslo", "--peer", a.url)
+        eventually("linked", lambda: (b.peer("berlin") or {}).get("state") == "active")
+        b.do("link pause", "berlin")
+        eventually("apart", lambda: b.peer("berlin")["state"] == "paused")
+        for key, (ours, theirs) in keys:
+            a.ops({"op": "set", "key": key, "value": ours, "type": "mv_register"})
+            b.ops({"op": "set", "key": key, "value": theirs, "type": "mv_register"})
+        a.do("set", "visits", "many")
+        b.do("incr", "visits")
+        b.do("link resume", "berlin")
+        self.converged(a, b)
+        return a, b
 
     def shows(self, number, selector):
         """Waits until there are exactly so many."""
@@ -625,14 +659,6 @@ class Ask(Page):
 
 
 class Edit(Page):
-    def edit(self, key):
-        self.browser.click(f'button[aria-label="Edit {key}"]')
-        eventually("the editor", lambda: self.browser.run("return document.querySelector('#editor-parts input')"))
-
-    def save(self):
-        self.browser.click("#editor-save")
-        eventually("saved", lambda: not self.browser.text("#editor"))
-
     def test_a_document_shows_its_fields(self):
         a = self.node("berlin")
         a.do("put", "order", '{"state": "new"}', "--type", "remove_wins_map")
@@ -740,6 +766,7 @@ class Edit(Page):
         a.do("set", "greeting", "salut")
         self.reads("#editor", 'berlin wrote "salut" meanwhile')
         time.sleep(STEADY_S)
+        self.browser.click("#editor-parts button", "Keep mine")
         self.save()
         self.assertEqual(a.value("greeting"), "servus")
         self.clean()
@@ -773,22 +800,6 @@ class Edit(Page):
 
 
 class Settle(Page):
-    def apart(self, *keys):
-        """Two nodes that wrote different values while they could not hear each other."""
-        a = self.node("berlin", "--region", "eu")
-        b = self.node("oslo", "--peer", a.url)
-        eventually("linked", lambda: (b.peer("berlin") or {}).get("state") == "active")
-        b.do("link pause", "berlin")
-        eventually("apart", lambda: b.peer("berlin")["state"] == "paused")
-        for key, (ours, theirs) in keys:
-            a.ops({"op": "set", "key": key, "value": ours, "type": "mv_register"})
-            b.ops({"op": "set", "key": key, "value": theirs, "type": "mv_register"})
-        a.do("set", "visits", "many")
-        b.do("incr", "visits")
-        b.do("link resume", "berlin")
-        self.converged(a, b)
-        return a, b
-
     def test_values_stand_side_by_side_and_a_click_keeps_one(self):
         a, b = self.apart(("<b>place</b>", ("Wien", "Vienna")),
                           ("order", ({"zip": 1010, "city": "Wien"}, {"zip": 1010, "city": "Vienna"})))
@@ -805,7 +816,7 @@ class Settle(Page):
         self.reads("#editor", "Members wrote different values here")
         self.browser.click("#editor a", "Choose under Conflicts")
         self.browser.write("#who-name", "Ada")
-        self.browser.click('button[aria-label*=\'"Wien" of berlin\']')
+        self.keeps('button[aria-label*=\'"Wien" of berlin\']')
         self.reads("#conflicts", '<b>place</b> was settled by Ada: "Wien"')
         self.converged(a, b)
         self.assertEqual(b.value("<b>place</b>"), ["Wien"])
@@ -896,7 +907,7 @@ class Tokens(Page):
         a.do("incr", "name", "--type", "counter")
         self.browser.open(StandIn(self, a).url)
         self.offers("Keep this")
-        self.browser.click("article button", "Keep this")
+        self.keeps("article button", "Keep this")
         self.reads("#conflicts", "Not settled: this token only reads")
         self.assertIn("Keep this", self.browser.text("#conflicts"))
 

@@ -129,6 +129,24 @@ BOOST_AUTO_TEST_CASE(a_store_that_fails_shows_at_once_and_after_a_restart) {
     world.wait_until([&] { return !warns(one, "backup"); }, interval_ms / 10);
 }
 
+BOOST_AUTO_TEST_CASE(without_a_schedule_the_backup_of_another_member_ends_a_failure) {
+    archived_world world;
+    host& a = world.open_archiving("a", {});
+    host& b = world.open_archiving("b", {"a"});
+    world.write(a);
+    world.wait_for_archive();
+    world.run_ms(5'000);
+    BOOST_TEST(!a->status()->backups.has_value());
+    world.store.unreachable = true;
+    BOOST_REQUIRE(!world.back_up(a).has_value());
+    world.store.unreachable = false;
+    world.run_ms(5'000);
+    BOOST_TEST(warns(a, "backup"));
+    const backup_status made = world.back_up(b).value();
+    world.wait_until([&] { return !warns(a, "backup"); }, 5'000);
+    BOOST_TEST(a->status()->backups->newest_ms >= made.begun_ms);
+}
+
 BOOST_AUTO_TEST_CASE(a_store_that_hangs_shows_by_age) {
     scheduled_member world;
     host& one = world.begin();
