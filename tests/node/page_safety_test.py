@@ -8,7 +8,7 @@ import time
 
 import page_test
 from page_test import ENTER, STEADY_S, StandIn
-from program import Node, eventually, main
+from program import Node, eventually, main, run
 
 setUpModule = page_test.setUpModule
 
@@ -184,26 +184,30 @@ class Conflicts(page_test.Page):
             return {x: x + width / 2, y: y + height / 2}"""
         return self.browser.run(script, self.browser.element(selector))
 
+    def keeps_later(self, selector):
+        """The page's clock goes on only here, so the speed of this machine decides nothing."""
+        def is_taken():
+            self.browser.run("window.clock += 60_000")
+            self.browser.click(selector)
+            return "Look again" not in self.browser.text("#conflicts")
+        eventually("a click that counts", is_taken)
+
     def test_a_click_that_was_meant_for_another_card_settles_nothing(self):
         a, _ = self.apart(("cfg:e0", ("1\n2\n3", "4\n5\n6")), ("cfg:e1", ("wrong", "right")))
         self.browser.open(a.http_url)
         self.offers("cfg:e0", "cfg:e1")
-        # The page's clock stands still while the first card goes, however slow this machine is.
-        self.browser.run("const now = performance.now() + 60_000; performance.now = () => window.later ?? now")
-        self.keeps("article button", "Keep this")
+        self.browser.run("window.clock = performance.now(); performance.now = () => window.clock")
+        self.keeps_later("article button")
         self.reads("#conflicts", "cfg:e0 was settled")
         self.browser.call("POST", "/execute/async", {
             "script": "requestAnimationFrame(() => requestAnimationFrame(arguments[0]))", "args": []})
         wrong = "article button[aria-label*=wrong]"
         self.press_mouse(self.middle_of(wrong), 1)
-        self.reads("#conflicts", "cfg:e1")
         eventually("an answer", lambda: re.search("Look again|cfg:e1 was settled", self.browser.text("#conflicts")))
         self.assertCountEqual(a.value("cfg:e1"), ["wrong", "right"])
-        self.browser.run("window.later = performance.now() + 60_000")
+        self.browser.run("window.clock += 60_000")
         self.press_mouse(self.middle_of(wrong), 2)  # the second half of a double click
-        self.browser.run("delete performance.now; for (const card of document.querySelectorAll('article'))"
-                         "card.changedAt = card.movedAt = 0")
-        self.keeps("article button[aria-label*=right]")
+        self.keeps_later("article button[aria-label*=right]")
         self.reads("#conflicts", "cfg:e1 was settled")
         self.assertEqual(a.value("cfg:e1"), ["right"])
 
@@ -213,7 +217,8 @@ class SignIn(page_test.Page):
 
     def setUp(self):
         super().setUp()
-        self.a = Node(self, "berlin", "--http", "0.0.0.0:0")
+        run("secret", "new", self.place / "secret")
+        self.a = Node(self, "berlin", "--http", "0.0.0.0:0", "--secret", self.place / "secret", listen=None)
         self.url = "https://127.0.0.1:" + re.search(r"https://\S+:(\d+)", self.a.ready).group(1)
         self.a.do("set", "cfg:color", "blue")
         self.a.do("set", "place:42", "Wien")

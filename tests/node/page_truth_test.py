@@ -36,16 +36,23 @@ class Backups(page_test.Page):
         self.shows_a_backup(a.start())
 
     def test_a_failure_is_shown_while_it_lasts(self):
-        archive, away = self.place / "archive", self.place / "away"
+        archive = self.place / "archive"
+        (self.place / "disk").mkdir()
+        (self.place / "file").touch()
+
+        def lead_to(name):  # in one step, and so that nobody can make a directory there meanwhile
+            (self.place / "link").symlink_to(name)
+            (self.place / "link").replace(archive)
+        lead_to("disk")
         a, b = self.pair(archive)
         a.do("backup", archive)
-        archive.rename(away)
+        lead_to("file")
         a.do("set", "k", "2")
         self.assertNotEqual(a.weft("backup", archive).returncode, 0)
         self.shows_a_backup(a)
-        self.reads("#archive", "Backup failed", "is gone")
+        self.reads("#archive", "Backup failed")
         self.reads("#figures", "Archive\nfails")
-        away.rename(archive)
+        lead_to("disk")
         b.do("backup", archive)
         self.reads("#overview", "All is well", "Archive\nworks")
         self.assertNotIn("fail", self.browser.text("#archive").lower())
