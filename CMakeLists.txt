@@ -1,5 +1,5 @@
-# The library alone, for projects that build with CMake: add_subdirectory or FetchContent, then link weft::weft.
-# Everything else (the program, tests, installation) is built with Meson: README.md.
+# The library alone, for projects that build with CMake: add_subdirectory, FetchContent or an installation, then
+# link weft::weft. The program and the tests are built with Meson: README.md.
 cmake_minimum_required(VERSION 4.4)
 
 file(STRINGS include/weft/version.hpp weft_numbers REGEX "define WEFT_VERSION_(MAJOR|MINOR|PATCH) ")
@@ -16,19 +16,21 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LES
 endif()
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # weft has none
 
-find_package(Threads REQUIRED)
-find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url)
-find_package(OpenSSL 3.0 REQUIRED)
-find_package(ZLIB REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(weft_found REQUIRED IMPORTED_TARGET capnp libzstd liblz4 libxxhash fmt expat libutf8proc)
+option(WEFT_INSTALL "Install weft, and export its targets" ${PROJECT_IS_TOP_LEVEL})
+option(WEFT_SERVERS "Build and install weft::server, even if nothing links it" OFF)
+if(WEFT_SERVERS AND BUILD_SHARED_LIBS)
+  message(FATAL_ERROR "CMake builds weft::server only as a static library. Turn BUILD_SHARED_LIBS off, or use Meson.")
+endif()
+
+set(weft_templates ${PROJECT_SOURCE_DIR}/include/weft/cmake)
+set(weft_is_linked FALSE)
+configure_file(${weft_templates}/weft-dependencies.cmake.in own-dependencies.cmake @ONLY)
+include(${PROJECT_BINARY_DIR}/own-dependencies.cmake)
 find_program(weft_capnp capnp REQUIRED)
-find_path(weft_expected tl/expected.hpp REQUIRED)
 
 # The sources are compiled in the same groups as by Meson: units/meson.build.
 file(GLOB weft_sources CONFIGURE_DEPENDS units/library/*.cc)
 list(APPEND weft_sources find/sql.cpp units/system/linux.cc)
-pkg_check_modules(weft_sqlite IMPORTED_TARGET sqlite3>=3.38)
 if(NOT weft_sqlite_FOUND)
   list(FILTER weft_sources EXCLUDE REGEX "/sqlite\\.cc$")
   list(APPEND weft_sources find/without_sqlite.cpp)
@@ -78,15 +80,15 @@ set(weft_needs Boost::url OpenSSL::SSL ZLIB::ZLIB PkgConfig::weft_found Threads:
 if(weft_sqlite_FOUND)
   list(APPEND weft_needs PkgConfig::weft_sqlite)
 endif()
-target_link_libraries(weft_objects PRIVATE ${weft_needs})
+target_link_libraries(weft_objects PRIVATE ${weft_needs} tl::expected)
 
 add_library(weft $<TARGET_OBJECTS:weft_objects>) # static, or as BUILD_SHARED_LIBS says
 add_library(weft::weft ALIAS weft)
 set_target_properties(weft PROPERTIES LINKER_LANGUAGE CXX VERSION ${PROJECT_VERSION} SOVERSION ${weft_series})
 target_compile_features(weft PUBLIC cxx_std_20) # enough for the headers
-target_include_directories(weft PUBLIC ${weft_headers} ${weft_expected})
-target_compile_options(weft PUBLIC -idirafter${weft_headers}/weft)
-target_link_libraries(weft PRIVATE ${weft_needs})
+target_include_directories(weft PUBLIC $<BUILD_INTERFACE:${weft_headers}>)
+target_compile_options(weft PUBLIC $<BUILD_INTERFACE:-idirafter${weft_headers}/weft>)
+target_link_libraries(weft PUBLIC tl::expected PRIVATE ${weft_needs})
 
 get_target_property(weft_kind weft TYPE)
 if(weft_kind STREQUAL SHARED_LIBRARY)
@@ -108,7 +110,9 @@ else() # weft::server is compiled only if something links it
     COMMAND python3 ${PROJECT_SOURCE_DIR}/server/page/embed.py page_files.cpp ${weft_page}
     DEPENDS ${weft_page}
     VERBATIM)
-  add_library(weft_server STATIC EXCLUDE_FROM_ALL ${weft_server_sources} page_files.cpp)
+  add_library(weft_server STATIC ${weft_server_sources} page_files.cpp)
+  set_target_properties(weft_server PROPERTIES EXPORT_NAME server EXCLUDE_FROM_ALL $<NOT:$<BOOL:${WEFT_SERVERS}>>)
+  target_compile_features(weft_server PRIVATE cxx_std_23)
   add_library(weft::server ALIAS weft_server)
   foreach(name COMPILE_DEFINITIONS COMPILE_OPTIONS INCLUDE_DIRECTORIES POSITION_INDEPENDENT_CODE UNITY_BUILD
                CXX_EXTENSIONS)
@@ -116,6 +120,28 @@ else() # weft::server is compiled only if something links it
     set_target_properties(weft_server PROPERTIES ${name} "${value}")
   endforeach()
   target_compile_definitions(weft_server PRIVATE WEFT_VERSION="${PROJECT_VERSION}")
-  find_package(Iconv REQUIRED)
   target_link_libraries(weft_server PUBLIC weft PRIVATE ${weft_needs} Iconv::Iconv)
+endif()
+
+if(WEFT_INSTALL)
+  include(GNUInstallDirs)
+  set(weft_folder ${CMAKE_INSTALL_LIBDIR}/cmake/weft)
+  cmake_path(ABSOLUTE_PATH CMAKE_INSTALL_INCLUDEDIR BASE_DIRECTORY $<INSTALL_PREFIX> OUTPUT_VARIABLE weft_included)
+  target_compile_options(weft INTERFACE
+    $<INSTALL_INTERFACE:$<$<COMPILE_LANGUAGE:CXX>:-idirafter${weft_included}/weft>>)
+  install(TARGETS weft EXPORT weft-targets INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+  if(WEFT_SERVERS)
+    install(TARGETS weft_server EXPORT weft-targets)
+  endif()
+  install(DIRECTORY ${weft_headers}/weft TYPE INCLUDE)
+  install(EXPORT weft-targets NAMESPACE weft:: DESTINATION ${weft_folder})
+  block()
+    set(version ${PROJECT_VERSION})
+    string(COMPARE EQUAL ${weft_kind} SHARED_LIBRARY weft_is_linked)
+    foreach(name weft-config-version.cmake weft-dependencies.cmake)
+      configure_file(${weft_templates}/${name}.in ${name} @ONLY)
+      install(FILES ${PROJECT_BINARY_DIR}/${name} DESTINATION ${weft_folder})
+    endforeach()
+  endblock()
+  install(FILES ${weft_templates}/weft-config.cmake DESTINATION ${weft_folder})
 endif()

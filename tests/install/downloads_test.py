@@ -28,7 +28,7 @@ class Downloads(Case):
 
     def test_the_checksums_hold(self):
         checked = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=WEFT.parent, text=True)
-        self.assertEqual(len(checked.splitlines()), 4)
+        self.assertEqual(len(checked.splitlines()), 5)
 
     def test_the_licences_that_the_notices_refer_to_are_inside(self):
         licences = self.unpacked("weft-[0-9]*.tar.gz") / "licenses"

@@ -119,6 +119,22 @@ END
     echo "    compatible versions: ok"
 }
 
+# check_components <prefix> <one that is there>
+check_components() {
+    local project wanted
+    project=$(mktemp -d -p "$scratch")
+    cat >"$project/CMakeLists.txt" <<'END'
+cmake_minimum_required(VERSION 4.4)
+project(components CXX)
+find_package(weft REQUIRED ${wanted})
+END
+    local configure=(cmake "$no_modules" -S "$project" -B "$project/build" -DCMAKE_PREFIX_PATH="$1")
+    for wanted in "COMPONENTS;$2" "OPTIONAL_COMPONENTS;toaster"; do quietly "${configure[@]}" -Dwanted="$wanted"; done
+    if "${configure[@]}" -Dwanted="COMPONENTS;$2;toaster" >"$scratch/log" 2>&1; then die "any component is found"; fi
+    grep -q "no component 'toaster'" "$scratch/log" || die "the unknown component is not named: $(<"$scratch/log")"
+    echo "    components: ok"
+}
+
 # What is here now, committed or not, as the repository of which the page gives the URL.
 repository=https://git.example.com/weft.git
 mkdir "$scratch/weft"

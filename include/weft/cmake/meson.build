@@ -10,6 +10,7 @@ cmake_data = configuration_data({
   'includedir': get_option('includedir'),
   'version': meson.project_version().split('-')[0],
 })
-foreach name : ['weft-config.cmake', 'weft-config-version.cmake']
+foreach name : ['weft-targets.cmake', 'weft-config-version.cmake']
   configure_file(input: name + '.in', output: name, configuration: cmake_data, install_dir: cmake_folder)
 endforeach
+install_data('weft-config.cmake', install_dir: cmake_folder)

@@ -1,0 +1,15 @@
+# Gives the target weft::weft, and weft::server where the servers are installed. Each is also a component.
+include("${CMAKE_CURRENT_LIST_DIR}/weft-dependencies.cmake" OPTIONAL) # if CMake has installed weft
+include("${CMAKE_CURRENT_LIST_DIR}/weft-targets.cmake")
+foreach(weft_component IN LISTS weft_FIND_COMPONENTS)
+  if(TARGET weft::${weft_component})
+    set(weft_${weft_component}_FOUND TRUE)
+    continue()
+  endif()
+  set(weft_${weft_component}_FOUND FALSE)
+  if(weft_FIND_REQUIRED_${weft_component})
+    set(weft_FOUND FALSE)
+    string(CONCAT weft_NOT_FOUND_MESSAGE "This weft has no component '${weft_component}'. The components are 'weft', "
+      "and 'server' if weft was installed with its servers.")
+  endif()
+endforeach()
