@@ -463,8 +463,12 @@ std::string backup_failure(const replica_status& status) {
     const backup_record record = status.backups.value_or(backup_record());
     const auto& last = status.backup;
     if (!record.error.empty() || !last || last->error.empty()) return record.error;
-    return last->under_way || last->ended_ms > record.newest_ms ? last->place + ": " + last->error
-                                                                : "";
+    // What others put into the archive makes up for no backup at another place.
+    const bool is_elsewhere =
+        record.late_from_ms == 0 && status.archive && status.archive->place != last->place;
+    return last->under_way || is_elsewhere || last->ended_ms > record.newest_ms
+               ? last->place + ": " + last->error
+               : "";
 }
 
 std::vector<health_finding> findings_of(const health_facts& now) {

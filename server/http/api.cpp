@@ -268,6 +268,8 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
     if (path[1] == "health") return reply(health_now());
     if (path[1] == "rights") {
         bool writes = request.by.role >= access_role::write && !node_.read_only();
+        if (const auto now = node_.status(); now && now->device)
+            writes = writes && now->device->settings.grants.may_write(request.parameter("area"));
         return reply(ok(json::object{{"role", to_string(request.by.role)},
                                      {"prefix", request.by.prefix},
                                      {"writes", writes}}));

@@ -151,7 +151,7 @@ const std::vector<route>& routes() {
         {"GET", "primary", 3, as::operate, about::cluster, {"job", "run", "fenced"}},
         {"POST", "primary", 3, as::operate, about::cluster, {}, true},
         {"GET", "health", 2, as::read},
-        {"GET", "rights", 2, as::read, about::operations},
+        {"GET", "rights", 2, as::read, about::operations, {"area"}},
         {"GET", "dr", 2, as::read},
         {"POST", "dr", 2, as::operate, about::cluster, {}, true},
         {"POST", "fail-over", 2, as::operate, about::cluster, {}, true},

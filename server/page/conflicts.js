@@ -172,8 +172,9 @@ async function showRecord(into, one) {
 
 // The siblings of a clash are types: what each object holds is asked for.
 function showObjects(siblings, one) {
+    const field = one.field && {field: JSON.stringify(one.field)};
     one.siblings.forEach(async ({value: type}, at) => {
-        const path = `${pathTo("/v1/objects", one.key)}?${new URLSearchParams({type})}`;
+        const path = `${pathTo("/v1/objects", one.key)}?${new URLSearchParams({type, ...field})}`;
         const text = await untilAnswered(() => readText(path)).catch(tolerate(() => {}));
         const [, holds] = siblings.children[at]?.children ?? [];
         if (text && holds) say(holds, `holds ${readable(parseExactly(text).value).slice(0, preview_letters)}`);

@@ -1,7 +1,8 @@
 // A dialog in which a person changes one object. What others write meanwhile is told, and never replaced unseen.
-import {breakable, byId, make, say} from "./elements.js";
+import {breakable, byId, isSteady, make, say} from "./elements.js";
 import {partOf} from "./parts.js";
 import {Refusal, Silence, read, readText} from "./request.js";
+import {preview, same} from "./value.js";
 import {name, parseExactly, writtenWords} from "./wording.js";
 
 const saving_ms = 30_000;
@@ -17,10 +18,25 @@ const isLike = object => one => one.key === object.key && kindOf(one.type) === k
 const post = (path, content) =>
     readText(path, {method: "POST", body: JSON.stringify(content), signal: AbortSignal.timeout(saving_ms)});
 
-// Undefined if the object is gone. The node gives all objects of one key in one page.
-async function readAgain(object, as = "") {
-    const asked = new URLSearchParams({prefix: object.key, limit: 1, ...as ? {as} : {written: true}});
-    return parseExactly(await readText(`/v1/objects?${asked}`)).objects.find(isLike(object));
+// The node gives all objects of one key in one page.
+async function objectsOf(key, as = "") {
+    const asked = new URLSearchParams({prefix: key, limit: 1, ...as ? {as} : {written: true}});
+    return parseExactly(await readText(`/v1/objects?${asked}`)).objects.filter(one => one.key === key);
+}
+
+// Undefined if the object is gone.
+const readAgain = async (object, as) => (await objectsOf(object.key, as)).find(isLike(object));
+
+// A write of one type beside a field of another would make a conflict of both.
+function checkType(exported, {field: path = [], type: wanted = "register"}) {
+    let map = exported;
+    for (const [depth, field] of path.entries()) {
+        const there = map?.fields?.filter(one => one.field === field) ?? [];
+        map = there.find(({type = "register"}) => type === (depth < path.length - 1 ? "map" : wanted));
+        if (map || there.length === 0) continue;
+        throw new Error(`Not saved: somebody has made ${name(field)} a ${there[0].type ?? "register"} meanwhile. ` +
+            "Copy what you typed, press Cancel, and edit it again.");
+    }
 }
 
 // Whether members wrote differently at the same time, and a person has to choose. A write would settle that unseen.
@@ -50,6 +66,7 @@ function showProblem(error) {
 // Takes note of what is there now. While the object is gone, the fields stay as they were.
 async function take(edited, now) {
     if (edited !== current || !edited.part || now?.error) return;
+    if (byId("editor-deleted").hidden) edited.deletedAt = performance.now();
     byId("editor-deleted").hidden = Boolean(now);
     say(byId("editor-written"), now ? writtenWords(now.written) : "It was deleted.");
     if (!now || JSON.stringify(now) === JSON.stringify(edited.object)) return;
@@ -107,12 +124,13 @@ function showQuestion() {
 }
 
 async function save(edited) {
-    const waits = await hasConflict(edited.object);
+    const [waits, exported] = await Promise.all([hasConflict(edited.object), readAgain(edited.object, "exported")]);
     await take(edited, await readAgain(edited.object));
     if (edited !== current || showQuestion()) return;
     const {document} = edited.object;
     const operations = edited.part.changes().map(one => ({...one, ...document && {document}}));
     if (operations.length === 0) return close();
+    for (const one of operations) checkType(exported, one);
     if (waits) return tell("Not saved: members wrote different values here. Choose under Conflicts first.");
     try {
         await post("/v1/ops", operations);
@@ -125,12 +143,18 @@ async function save(edited) {
 
 // An import writes the object with all its fields and their types. The person's changes wait for Save.
 async function revive(edited) {
-    let now = await readAgain(edited.object);
+    const {object, exported} = edited;
+    const there = await objectsOf(object.key);
     if (edited !== current) return;
+    let now = there.find(isLike(object));
+    if (!now && there.length > 0) return tell(`Not brought back: this key holds a ${there[0].type} now.`);
     if (!now) {
-        const {errors} = JSON.parse(await post("/v1/import", edited.exported));
-        now = await readAgain(edited.object);
-        if (errors?.length > 0 || !now) tell(`Not brought back whole: ${errors?.[0]?.detail ?? "it has expired."}`);
+        // An access token for some keys allows only an import under their prefix.
+        const path = `/v1/import?${new URLSearchParams({prefix: object.key})}`;
+        const {errors: [error]} = JSON.parse(await post(path, {...exported, key: ""}));
+        now = await readAgain(object);
+        if (!now) tell(`Not brought back: ${error?.detail ?? "it has expired."}`);
+        else if (!same(now.value, object.value)) tell(`It is back only as ${preview(now.value)}. ${error?.detail ?? ""}`);
     }
     if (now) byId("editor-save").focus();
     await take(edited, now);
@@ -150,7 +174,7 @@ byId("editor-form").onsubmit = event => {
     event.preventDefault();
     perform(save, byId("editor-save"));
 };
-byId("editor-revive").onclick = event => perform(revive, event.target);
+byId("editor-revive").onclick = event => isSteady(current?.deletedAt) && perform(revive, event.target);
 byId("editor-cancel").onclick = close;
 // The key Escape closes at once only where nothing is lost.
 dialog.oncancel = event => {

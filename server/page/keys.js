@@ -97,8 +97,8 @@ function showState() {
     } else if (prefix || pages.length > 1) {
         say(state, `No key ${pages.length > 1 ? "further on " : ""}begins with ${json(prefix)}.`);
     } else {
-        say(state, "There are no keys yet. Write a first one: ",
-            command(`weft set greeting hello --dir DIR${area ? " --area AREA" : ""}`));
+        say(state, "There are no keys yet.", make("span", {className: "writing"}, " Write a first one: ",
+            command(`weft set greeting hello --dir DIR${area ? " --area AREA" : ""}`)));
     }
     say(byId("keys-total"), last >= first && total >= last ? ` of ${count(total)}` : "");
     byId("keys-table").hidden = last < first;

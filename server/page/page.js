@@ -106,7 +106,7 @@ async function follow() {
     }
 }
 
-// Nobody sees a button for writing whose token may only read, or at a member that takes no writes.
+// Nobody sees a button for writing whose token may only read, or where the node may not write.
 async function askForRights() {
     const {writes} = await untilAnswered(() => read("/v1/rights"));
     document.body.classList.toggle("writes", writes);

@@ -15,13 +15,14 @@ const fieldOf = (map, field) => map && Object.hasOwn(map, field) ? map[field] : 
 
 function flagPart(label, place, value) {
     let base = value;
-    const box = make("input", {type: "checkbox", checked: value});
+    let isChosen = false; // the box then stays as it is, whatever others write
+    const box = make("input", {type: "checkbox", checked: value, onchange: () => isChosen = touched()});
     const touched = () => box.checked !== (base ?? false);
     return {
         element: make("label", {className: "choice"}, box, " on"), touched,
         changes: () => touched() ? [{...operation(place, "set"), value: box.checked}] : [],
         follow(now) {
-            if (!touched()) box.checked = now ?? false;
+            if (!isChosen) box.checked = now ?? false;
             base = now;
         },
     };
@@ -64,6 +65,7 @@ function setPart(label, place, value, type) {
         autocapitalize: "off", spellcheck: false});
     const more = make("p", {className: "quiet"});
     const fresh = []; // that a person added
+    const unwanted = new Set(); // that a person took out, also if others remove and add them meanwhile
     let base = value ?? [];
     const isText = /<string>/.test(type);
     const written = text => {
@@ -78,7 +80,8 @@ function setPart(label, place, value, type) {
     const shown = () => new Map([...list.children].map(item => [item.member, item.querySelector("input")]));
     function newItem(one) {
         const text = json(one);
-        const box = make("input", {type: "checkbox", checked: true, disabled: grows});
+        const box = make("input", {type: "checkbox", checked: !unwanted.has(text), disabled: grows});
+        box.onchange = () => box.checked ? unwanted.delete(text) : unwanted.add(text);
         return Object.assign(make("li", {}, make("label", {className: "choice"}, box, " ",
             make("bdi", {}, typeof one === "string" ? name(one) : text))), {member: text, content: one});
     }
@@ -92,6 +95,7 @@ function setPart(label, place, value, type) {
         if (input.value === "") return;
         const one = written(input.value);
         const there = shown().get(json(one));
+        unwanted.delete(json(one));
         if (there) there.checked = true;
         else fresh.push(one);
         input.value = "";

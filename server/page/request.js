@@ -31,7 +31,7 @@ let signedOut = null; // the refusal, once the node has asked for another token
 
 // The area whose keys and conflicts the page shows; empty for the common one. Choosing another loads the page anew.
 export const area = new URLSearchParams(location.search).get("area") ?? "";
-const of_an_area = /^\/v1\/(audit|conflicts|import|keys|objects|ops|sql|tree|watch)(?![a-z])/;
+const of_an_area = /^\/v1\/(audit|conflicts|import|keys|objects|ops|rights|sql|tree|watch)(?![a-z])/;
 export const inArea = path => area ? `${path}${path.includes("?") ? "&" : "?"}${new URLSearchParams({area})}` : path;
 
 // The answer of the node, if it is a good one. `how` is that of fetch. Throws a Refusal or Silence, as all here do.

@@ -74,7 +74,9 @@ function failureWords({backup, backups, backup_failure}) {
 export function showArchive(status) {
     const {archive, backup, backups, rpo, only_here} = status;
     const [, words, list] = byId("archive").children;
+    const isPartial = status.areas.partial || status.device;
     if (archive) say(words, "");
+    else if (isPartial) say(words, "Only full members archive and make backups. Their pages tell of them.");
     else say(words, "There is no archive: what is deleted by mistake, or lost with all machines, cannot be brought ",
         "back. Start every member with ", command("--archive URL"), ".");
     const until = archive?.complete_until;
@@ -83,7 +85,7 @@ export function showArchive(status) {
         ["Complete until", until && make("span", {}, timeOf(until), `, ${age(new Date(until))} ago`)],
         ["Waits to be copied", archive && amount(archive.waiting)],
         ["Fails", archive?.error],
-        ["Last backup", newestWords(backups)],
+        ["Last backup", !isPartial && newestWords(backups)],
         ["Under way", backup?.under_way && `${backup.doing}: ${bytes(backup.done_bytes)} of ${bytes(backup.all_bytes)}`],
         ["Backup failed", failureWords(status)],
         ["Verified", backups?.verified && make("span", {}, timeOf(backups.verified), `: ${backups.damage ?? "good"}`)],

@@ -50,8 +50,9 @@ function converted(text, from, to) {
 function question(choose) {
     let shownAt = 0;
     const words = make("span");
-    const theirs = make("button", {type: "button", onclick: () => choose(false)});
-    const mine = make("button", {type: "button", onclick: () => isSteady(shownAt) && choose(true)}, "Keep mine");
+    // The buttons may appear where a person was about to click on Save.
+    const [theirs, mine] = [false, true].map(keepsOwn =>
+        make("button", {type: "button", onclick: () => isSteady(shownAt) && choose(keepsOwn)}, "Keep mine"));
     const element = make("p", {className: "news", role: "alert", tabIndex: -1, hidden: true}, words, theirs, mine);
     return {
         element,
@@ -69,6 +70,7 @@ export function valuePart(label, place, value, type = "register") {
     const isText = type === "text";
     // It is read as the array of what was written concurrently.
     const inside = all => type === "mv_register" && Array.isArray(all) ? all[0] : all;
+    const hasSeveral = all => type === "mv_register" && all?.length > 1;
     let base = value;   // what the person knows to be there: a save expects it
     let newest = value; // what is there
     let input = null;
@@ -113,8 +115,12 @@ export function valuePart(label, place, value, type = "register") {
         lineEnd = typeof now === "string" && lineEndOf(now) || "\n";
         fill(kind.value === "text" ? now ?? "" : now === undefined ? "" : json(now, dateIn(now) ? 0 : 2));
         start = typed();
-        say(note, now === undefined ? "This field was deleted." :
-            isText && kind.value !== "text" ? "As JSON, because its line ends differ." : dateIn(now) ?? "");
+        say(note, noteOn(now));
+    }
+    function noteOn(now) {
+        if (now === undefined) return "This field was deleted.";
+        if (hasSeveral(base)) return `It holds ${preview(base)}. A change replaces all of these.`;
+        return isText && kind.value !== "text" ? "As JSON, because its line ends differ." : dateIn(now) ?? "";
     }
     function wanted() {
         if (kind.value === "text") return text();
@@ -138,7 +144,7 @@ export function valuePart(label, place, value, type = "register") {
             newest = now;
             asked.element.hidden = true;
             if (same(now, base)) return;
-            if (touched()) return asked.ask(inside(now), who);
+            if (touched()) return asked.ask(hasSeveral(now) ? now : inside(now), who);
             base = now;
             begin();
         },

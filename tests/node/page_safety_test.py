@@ -96,6 +96,61 @@ class Editor(page_test.Page):
         self.save()
         self.assertEqual(a.value("place"), {"name": "Wien", "zip": "1020"})
 
+    def test_a_button_that_has_just_appeared_takes_no_click(self):
+        a = self.node("berlin")
+        a.do("set", "color", "blue")
+        self.browser.open(a.http_url)
+        self.edit("color")
+        self.browser.write(field("color"), "MINE")
+        self.browser.run("window.clock = performance.now(); performance.now = () => window.clock")
+        a.do("set", "color", "THEIRS")
+        self.browser.click("#editor button", "Take that")
+        self.assertEqual(self.typed("color"), "MINE")
+        a.do("delete", "color")
+        self.browser.click("#editor button", "Bring it back")
+        self.browser.click("#editor-save")
+        self.reads("#editor-problem", "Not saved: this was deleted")
+        a.do("put", "color", "name", "red")
+        self.browser.run("window.clock += 1000")
+        self.browser.click("#editor button", "Bring it back")
+        self.reads("#editor-problem", "this key holds a map now")
+        self.assertEqual(json.loads(a.do("get", "color", "--json"))["types"], ["map"])
+
+    def test_a_field_that_has_another_type_now_is_not_written(self):
+        a = self.node("berlin")
+        a.ops({"op": "incr", "key": "k", "field": "c"}, {"op": "put", "key": "k", "field": "other", "value": 1})
+        self.browser.open(a.http_url)
+        self.edit("k")
+        self.browser.write(field("c: add"), "2")
+        a.ops({"op": "delete", "key": "k", "field": "c"}, {"op": "put", "key": "k", "field": "c", "value": "text"})
+        self.browser.click("#editor-save")
+        self.reads("#editor-problem", "has made c a register")
+        self.assertEqual(a.http("GET", "/v1/conflicts")[1]["conflicts"], [])
+
+    def test_a_tick_stays_while_others_write_back_and_forth(self):
+        a = self.node("berlin")
+        flag = {"op": "set", "key": "k", "field": "open", "type": "flag"}
+        tags = {"key": "k", "field": "tags", "members": ["red"]}
+        a.ops({**flag, "value": True}, {"op": "add", **tags, "members": ["blue", "red"]})
+        self.browser.open(a.http_url)
+        self.edit("k")
+        for words in " on", "red":
+            self.browser.click("#editor-parts label", words)
+        for value, what in (False, "remove"), (True, "add"):
+            a.ops({**flag, "value": value}, {"op": what, **tags})
+            eventually("the change", lambda value=value: ("red" in self.browser.text("#editor")) == value)
+        self.save()
+        self.assertEqual((a.value("k").get("open", False), a.value("k")["tags"]), (False, ["blue"]))
+
+    def test_all_values_that_a_rule_keeps_are_shown(self):
+        config = self.place / "weft.toml"
+        config.write_text('[[rule]]\nkey = "both"\nresolve = "union"\n')
+        a, _ = self.apart(("both", ("A", "B")))
+        a.do("rules set", config)
+        self.browser.open(a.http_url)
+        self.edit("both")
+        self.reads("#editor", '"A"', '"B"', "replaces all of these")
+
     def test_a_number_that_is_typed_before_its_kind_is_chosen_is_a_number(self):
         a = self.node("berlin")
         a.do("put", "place", "name", "Wien")
@@ -258,6 +313,16 @@ class SignIn(page_test.Page):
         self.assertNotIn("cfg:color", self.browser.run("return document.body.textContent"))
         self.assertEqual(self.browser.text("#figures"), "")
         self.assertNotIn("Edit", self.browser.text("#keys"))
+
+    def test_a_token_for_one_key_brings_it_back(self):
+        self.sign_in("narrow", "--role", "write", "--prefix", "place:42")
+        self.edit("place:42")
+        self.a.do("delete", "place:42")
+        self.reads("#editor", "deleted meanwhile")
+        time.sleep(STEADY_S)
+        self.browser.click("#editor button", "Bring it back")
+        self.shows(1, "#editor-deleted[hidden]")
+        self.assertEqual(self.a.value("place:42"), "Wien")
 
     def test_a_reader_sees_no_button_that_writes(self):
         self.reads("#admission", "weft token create")

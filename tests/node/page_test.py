@@ -780,6 +780,7 @@ class Edit(Page):
         self.browser.click("#editor-save")
         self.reads("#editor", "Not saved", 'berlin wrote "ciao" meanwhile')
         self.assertEqual(a.value("greeting"), "ciao")
+        time.sleep(STEADY_S)
         self.browser.click("#editor-parts button", "Take that")
         self.assertEqual(self.browser.run("return document.querySelector('#editor-parts input').value"), "ciao")
 

@@ -6,7 +6,7 @@ import re
 
 import page_test
 import s3_service
-from program import Node, eventually, main
+from program import Node, eventually, main, run
 
 setUpModule = page_test.setUpModule
 
@@ -57,6 +57,30 @@ class Backups(page_test.Page):
         self.reads("#overview", "All is well", "Archive\nworks")
         self.assertNotIn("fail", self.browser.text("#archive").lower())
 
+    def test_a_backup_in_the_archive_ends_no_failure_at_another_place(self):
+        a, b = self.pair(self.place / "archive")
+        (self.place / "file").touch()
+        self.assertNotEqual(b.weft("backup", self.place / "file/offsite").returncode, 0)
+        a.do("backup", self.place / "archive")
+        self.shows_a_backup(b)
+        self.reads("#archive", "Backup failed", "offsite")
+
+    def test_a_device_says_nothing_of_backups_and_offers_only_what_it_may_write(self):
+        run("secret", "new", self.place / "key")
+        a = self.node("berlin", "--listen-devices", "tls://127.0.0.1:0", "--device-key", self.place / "key")
+        for area in "prices", "jobs":
+            a.do("set", "first", "1", "--area", area)
+        a.do("device add", "tab7", "--read", "prices", "--write", "jobs", "--file", self.place / "invitation")
+        device = Node(self, "tab7", "--invitation", self.place / "invitation", "--http", "127.0.0.1:0", listen=None)
+        for area, writes in ("prices", False), ("jobs", True):
+            eventually(area, lambda area=area: device.weft("get", "first", "--area", area).returncode == 0)
+            self.assertIs(device.http("GET", f"/v1/rights?area={area}")[1]["writes"], writes)
+            self.browser.open(f"{device.http_url}/?area={area}")
+            self.reads("#keys-table", "first", *["Edit"] * writes)
+            self.reads("#archive", "Only full members")
+            self.assertEqual("Edit" in self.browser.text("#keys"), writes)
+            self.assertNotIn("Last backup", self.browser.text("#archive"))
+
     def test_a_bucket_that_cannot_be_written_for_a_while(self):
         service = s3_service.Service()
         self.addCleanup(service.stop)
@@ -84,6 +108,13 @@ class Figures(page_test.Page):
         self.reads("#conflicts", "waits for")
         self.browser.run("const now = performance.now.bind(performance); performance.now = () => now() + 3 * 3600e3")
         self.reads("#conflicts", "waits for 3 hours")
+
+    def test_a_clash_in_a_field_shows_what_each_type_holds(self):
+        a = self.node("berlin")
+        a.ops({"op": "put", "key": "k", "field": "f", "value": "text"},
+              {"op": "incr", "key": "k", "field": "f", "type": "counter", "by": 5})
+        self.browser.open(a.http_url)
+        self.reads("#conflicts", 'holds "text"', "holds 5")
 
     def test_the_total_under_a_prefix_follows_the_changes(self):
         a = self.node("berlin")
