@@ -2,13 +2,13 @@
 // server with its own OpenSSL.
 // usage: own_libraries DIRECTORY
 #include <boost/url.hpp>
-#include <openssl/ssl.h>
 
 #include <array>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <openssl/ssl.h>
 #include <string>
 #include <weft/server.hpp>
 #include <weft/weft.hpp>
@@ -16,8 +16,8 @@
 // The status line of the answer.
 static std::string ask(const std::string& url) {
     const std::string address = "127.0.0.1:" + std::string(boost::urls::url(url).port());
-    const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_client_method()),
-                                                                    SSL_CTX_free);
+    const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(
+        SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
     const std::unique_ptr<BIO, decltype(&BIO_free_all)> line(BIO_new_ssl_connect(context.get()),
                                                              BIO_free_all);
     BIO_set_conn_hostname(line.get(), address.c_str());
@@ -36,10 +36,10 @@ int main(int, char** arguments) {
                                                              .listen = {"tls://127.0.0.1:0"},
                                                              .tls = {.secret = secret}})
                       .value();
-    auto oslo =
-        weft::open_replica(directory + "/oslo",
-                           {.name = "oslo", .peers = berlin->listening(), .tls = {.secret = secret}})
-            .value();
+    auto oslo = weft::open_replica(
+                    directory + "/oslo",
+                    {.name = "oslo", .peers = berlin->listening(), .tls = {.secret = secret}})
+                    .value();
     auto change = oslo->transact([](weft::transaction& t) { t.counter("visits").increment(3); });
     change.value().wait(weft::ack_level::majority(), 20'000).value();
     const auto admin = weft::serve(berlin, {.http = "0.0.0.0:0"}).value();
