@@ -96,7 +96,8 @@ if on_windows
 endif
 
 # The longest come first. `./dev test` starts the suite `early` as soon as the program is built.
-foreach part : ['page', 'page_safety', 'page_truth', 'primary', 'archive', 'node', 'bounds', 'watch', 'commands', 'http', 'drill', 'import',
+foreach part : ['page', 'page_safety', 'page_truth', 'primary', 'archive', 'node', 'bounds', 'watch', 'commands',
+    'http', 'drill', 'import',
     'topology', 'identity', 'conflicts', 'network', 'answers', 'access', 'members', 'bundle', 'areas', 'released',
     'exhaustion', 'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text',
     'values', 'transports', 'tool_edits', 'starts', 'blocks', 'large_store', 'budget', 'disk',

@@ -1,5 +1,5 @@
-// An application with an OpenSSL and a Boost.URL of its own. Its replicas sync over TLS, and it asks their HTTPS
-// server with its own OpenSSL.
+// An application with an OpenSSL and a Boost.URL of its own. Its replicas sync over TLS, and it asks their
+// HTTPS server with its own OpenSSL.
 // usage: own_libraries DIRECTORY
 #include <boost/url.hpp>
 
