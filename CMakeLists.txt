@@ -12,7 +12,8 @@ else()
   set(weft_series ${PROJECT_VERSION_MAJOR})
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
-  message(FATAL_ERROR "weft needs GCC 16, and this is ${CMAKE_CXX_COMPILER_VERSION}. Name a newer compiler in CXX.")
+  message(FATAL_ERROR "weft needs GCC 16, and this is ${CMAKE_CXX_COMPILER_VERSION}. "
+    "Name a newer compiler in CXX, and use a new build folder.")
 endif()
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # weft has none
 
@@ -24,8 +25,12 @@ endif()
 
 set(weft_templates ${PROJECT_SOURCE_DIR}/include/weft/cmake)
 set(weft_is_linked FALSE)
+set(weft_needs Boost::url OpenSSL::SSL ZLIB::ZLIB PkgConfig::weft_found Threads::Threads)
 configure_file(${weft_templates}/weft-dependencies.cmake.in own-dependencies.cmake @ONLY)
 include(${PROJECT_BINARY_DIR}/own-dependencies.cmake)
+if(weft_missing)
+  message(FATAL_ERROR "weft needs these libraries, which were not found: ${weft_missing}. See docs/install.md.")
+endif()
 find_program(weft_capnp capnp REQUIRED)
 
 # The sources are compiled in the same groups as by Meson: units/meson.build.
@@ -76,7 +81,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU) # why: meson.build
   target_compile_options(weft_objects PRIVATE -fno-semantic-interposition -Wno-restrict -Wno-maybe-uninitialized
     -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds -Wno-free-nonheap-object -Wno-subobject-linkage)
 endif()
-set(weft_needs Boost::url OpenSSL::SSL ZLIB::ZLIB PkgConfig::weft_found Threads::Threads)
 if(weft_sqlite_FOUND)
   list(APPEND weft_needs PkgConfig::weft_sqlite)
 endif()

@@ -9,6 +9,7 @@ cmake_data = configuration_data({
   'libdir': get_option('libdir'),
   'includedir': get_option('includedir'),
   'version': meson.project_version().split('-')[0],
+  'series': series,
 })
 foreach name : ['weft-targets.cmake', 'weft-config-version.cmake']
   configure_file(input: name + '.in', output: name, configuration: cmake_data, install_dir: cmake_folder)
