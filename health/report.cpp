@@ -3,6 +3,7 @@
 #include "base/bytes_text.hpp"
 #include "base/name_list.hpp"
 #include "clock/time_text.hpp"
+#include "replica/types/engine_options.hpp"
 
 #include <algorithm>
 

@@ -163,7 +163,8 @@ private:
         if (form == cell_form::list) {
             const auto& list = content.as<sequence_store>();
             place next = at;
-            if (++next == around.end() ||
+            ++next;
+            if (next == around.end() ||
                 !child_less::equal(next->key, child_ref{at->key.name(), {type_kind::list_objects}}))
                 return write_list(out, list, {}) ? 1 : 0;
             return write_list(out, list, fields_in(*next)) ? 2 : 0;

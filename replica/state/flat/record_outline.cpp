@@ -45,11 +45,12 @@ object_weight weigh_outline(const path_hash& above, const outline_entry& one) {
     while (at < std::min(depth_, maps) && child_less::equal(levels_[at].back().key, name_at(at)))
         ++at;
     if (at > 0 && !may_follow(levels_[at].back().key, name_at(at))) return false;
-    for (; at <= maps; ++at) {
-        if (at > 0) ++levels_[at - 1].back().size;
-        levels_[at].emplace_back(child_key(name_at(at)),
-                                 at == maps ? std::move(fragment) : object());
-    }
+    auto append = [&](std::size_t level, object&& content) {
+        if (level > 0) ++levels_[level - 1].back().size;
+        levels_[level].emplace_back(child_key(name_at(level)), std::move(content));
+    };
+    for (; at < maps; ++at) append(at, {});
+    append(maps, std::move(fragment));
     depth_ = maps;
     kinds_ |= 1U << static_cast<unsigned>(type.kind);
     return true;
