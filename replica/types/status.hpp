@@ -298,7 +298,7 @@ struct backup_status {
 // How well backups protect the data. It outlives a restart.
 struct backup_record {
     // When the newest backup was made, in Unix milliseconds; 0 if there is none. With a schedule it is the
-    // newest one of any member at the schedule's place, and otherwise this member's.
+    // newest one of any member at the schedule's place. Otherwise it is this member's, or one in its archive.
     std::uint64_t newest_ms = 0;
     // From this time on the schedule is `late`: it has missed a whole interval. 0 without a schedule.
     std::uint64_t late_from_ms = 0;
